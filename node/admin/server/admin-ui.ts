@@ -1,6 +1,4 @@
-/**
- * Serves the built page: the files that were there at the start and no others, the start page for every other path.
- */
+/** Serves the built admin UI: only the files that existed at start, and the index page for every other path. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
@@ -9,11 +7,11 @@ import { securityHeaders, styleNonce } from '#node/platform/http/security-header
 
 const START_PAGE = 'index.html';
 const NONCE_PLACE = '__STYLE_NONCE__';
-const YEAR_SECONDS = 365 * 86_400; // Files under assets/ carry their hash in their name.
+const YEAR_SECONDS = 365 * 86_400; // Files under assets/ have a content hash in their name.
 
 const NOT_BUILT = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
 
-/** A path that a person may have typed or reloaded; anything with an extension is a file that is not there. */
+/** Whether this may be a client-side route. A path with an extension is a missing file. */
 function isPagePath(url: string): boolean {
   const path = url.split('?')[0] ?? '';
   return !path.startsWith('/trpc') && !/\.[a-z0-9]{1,8}$/i.test(path);
@@ -37,7 +35,7 @@ export async function serveAdminUi(app: FastifyInstance, root: string, tls: bool
     await app.register(fastifyStatic, {
       root,
       index: false,
-      wildcard: false, // One route a file: a path is never made into a file name.
+      wildcard: false, // One route per file, so a request path is never turned into a file name.
       preCompressed: true,
       allowedPath: (path) => !path.endsWith(`/${START_PAGE}`),
       setHeaders: (reply, path) => {

@@ -1,8 +1,9 @@
 /**
- * Health for machines: `/healthz` (this process lives), `/readyz` (the gateway accepts and finishes mail), `/metrics`.
+ * Health endpoints: `/healthz` (this process is alive), `/readyz` (the gateway accepts and processes mail) and
+ * `/metrics`.
  *
- * No address, subject or name of a person is in a label. Metrics are for the machine's own collector: asked from
- * elsewhere (or through a proxy) they need a session.
+ * No label contains an address, subject or user name. Metrics are meant for a local collector; remote or proxied
+ * requests must be authenticated.
  */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -20,7 +21,7 @@ export interface HealthSources {
   readonly status: StatusService;
   readonly flow: Pick<FlowTally, 'totals'>;
   readonly signIn: SignIn;
-  /** True when the request carries a session, or came over the machine's own socket. */
+  /** Whether the request is authenticated or came over the local socket. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
 
@@ -30,7 +31,10 @@ function isLocal(request: FastifyRequest): boolean {
   return /^(::1|127\.|::ffff:127\.)/.test(remoteAddress ?? '') && forwarded === undefined;
 }
 
-/** Gauges of the library that end in `_total`, as only counters may. Boards may use their names, so they lose their type instead. */
+/**
+ * The library's gauges that end in `_total`, a suffix reserved for counters. Dashboards may use these names, so they
+ * become untyped instead.
+ */
 const MISNAMED = ['handles', 'requests', 'resources'];
 
 export function serveHealth(app: FastifyInstance, sources: HealthSources): void {
@@ -123,7 +127,7 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
   };
 }
 
-/** Alarms as they are at this moment, and what ends. */
+/** Gauges for active alerts, expiry times and the latest backup. */
 function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
   const alarms = gauge('alarms', 'Alerts that are currently active, including new ones', [
     'code',
@@ -148,7 +152,7 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
   };
 }
 
-/** Only while the gateway knows a webmail server. */
+/** Populated only while the gateway knows a webmail server. */
 function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) => void {
   const up = gauge('webmail_server_up', 'Whether a webmail server responds and accepts mail', ['server']);
   const free = gauge('webmail_free_bytes', 'Free space of a webmail server', ['server']);
@@ -168,7 +172,7 @@ function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) =>
   };
 }
 
-/** Only while this gateway is a member of a cluster. */
+/** Populated only while this gateway is a cluster member. */
 function clusterGauges(gauge: MakeGauge): (cluster: ClusterGlance | null) => void {
   const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
   const generation = gauge('cluster_generation', 'Generation of the cluster');

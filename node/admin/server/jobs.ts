@@ -1,4 +1,4 @@
-/** The background jobs of the admin server. A job that must run on one gateway only asks the cluster for leadership. */
+/** The admin server's background jobs. A job that must run on only one gateway asks the cluster for leadership. */
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
@@ -17,7 +17,7 @@ import { certificateValidator } from '#node/pki/validation/certificate-validator
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ServerDeps } from './services.ts';
 
-/** For cheap jobs that an operator may be waiting for. Work that shutdown cuts off is resumed after the next start. */
+/** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
 const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
 
 export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): Job[] {

@@ -1,16 +1,16 @@
 /**
- * Revocation lists and certificates of our own authorities for anybody, without a key server: on the page's own port below
- * `/crl/`, and, when `web.crl` is set, on a port that serves nothing else.
+ * Serves our own CAs' CRLs and certificates to anyone, without a key server: under `/crl/` on the admin port and, if
+ * `web.crl` is set, on a dedicated port.
  */
 import { fastify } from 'fastify';
 import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
-const REQUEST_TIMEOUT_MS = 10_000; // A request has no body; whoever needs longer is no partner.
+const REQUEST_TIMEOUT_MS = 10_000; // Requests have no body, so a legitimate client needs no longer.
 const CONNECTIONS_MAX = 200;
 
-/** The port that serves nothing else; null when none is set. */
+/** Starts the server on the dedicated port. Returns null if none is configured. */
 export async function startPublicServer(
   { settings, log }: ProcessContext,
   find: Publications,

@@ -149,7 +149,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const applier = settingsApplier(deps);
   const cloud = cloudService(deps, cloudTests(deps, askTraces));
   const alarmSources: AlertSources = {
-    // One line for each topic that has alarms of its own (docs/development/developing.md).
+    // One line for each feature that raises its own alerts (docs/development/developing.md).
     checkpointStamps: checkpointStampAlarms(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
@@ -219,6 +219,6 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   return { services, trace, upgrading, stop: () => trials.stop() };
 }
 
-/** Sessions that still wait for the log are of the present. */
+/** Sessions still waiting in the outbox do not belong in a past view. */
 const withoutWaitingSessions = (deps: ServerDeps): ServerDeps =>
   deps.past ? { ...deps, outbox: { ...deps.outbox, waiting: () => [] } } : deps;

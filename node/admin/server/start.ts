@@ -57,7 +57,7 @@ export const start: StartProcess = async (context) => {
   const feed = shutdown.add(await feedModels(ledger, models));
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
-    process.exit(1); // The supervisor starts it again.
+    process.exit(1); // The supervisor restarts it.
   });
   const nowMs = (): number => Date.now();
   const journal = shutdown.add(

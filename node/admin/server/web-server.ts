@@ -1,6 +1,6 @@
 /**
- * The admin server over HTTP: the page and its API for signed-in operators, and the same API for the command line over a
- * Unix socket that only the gateway's own user can open.
+ * The admin server's HTTP side: the admin UI and its API for signed-in operators, and the same API for the command line
+ * over a Unix socket that only the gateway's user can open.
  */
 
 import type { Server as HttpsServer } from 'node:https';
@@ -36,10 +36,10 @@ import { serveAdminUi } from './admin-ui.ts';
 import { serveHealth } from './health.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
-const REQUEST_TIMEOUT_MS = 30_000; // An import of 10 MB over a slow line.
-const USER_CHARS_MAX = 64; // Of a user of the machine; Linux takes 32.
-const BATCH_CALLS_MAX = 20; // A page asks for five things at once.
-const PARAMETER_CHARS_MAX = 4_000; // The names of a batch of calls are one parameter of the path.
+const REQUEST_TIMEOUT_MS = 30_000; // Allows a 10 MB import over a slow link.
+const USER_CHARS_MAX = 64; // For a system user name; Linux allows 32.
+const BATCH_CALLS_MAX = 20; // A page makes about five calls at once.
+const PARAMETER_CHARS_MAX = 4_000; // The procedure names of a batch form one path parameter.
 
 const PAGE_ROOT = fileURLToPath(new URL('../../../admin-ui/dist', import.meta.url));
 
@@ -50,19 +50,19 @@ export interface WebDeps {
   readonly flow: Pick<FlowTally, 'totals'>;
   readonly signIn: SessionDeps;
   readonly publications: Publications;
-  /** Folder of the built page; the one of this tree by default. */
+  /** The folder of the built admin UI; defaults to the one in this tree. */
   readonly pageRoot?: string;
-  /** What operators of one organisation reach. */
+  /** The services for one organisation's operators. */
   readonly within: (organisation: string) => ServiceView;
 }
 
 export interface WebServer {
-  /** Where the page is, with the port that was really taken. */
+  /** The admin UI's URL, with the port that was actually bound. */
   readonly url: string;
   stop(): Promise<void>;
 }
 
-/** The command line on this machine: whoever may open the socket owns the gateway's files anyway. */
+/** The local command line. Anyone who can open the socket owns the gateway's files anyway. */
 const COMMAND_LINE: Caller = {
   actor: 'cli',
   name: 'cli',
@@ -72,11 +72,11 @@ const COMMAND_LINE: Caller = {
   mustChange: false,
 };
 
-/** Metrics are of all organisations, and not for a session that may only finish its sign-in. */
+/** Metrics cover all organisations, and are not available to a session that has yet to complete its sign-in. */
 const seesWholeGateway = (caller: Caller | null): boolean =>
   caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
 
-/** How a request proves who it is: by a session cookie, or by having come over the socket. */
+/** How a request is authenticated: by session cookie, or by arriving over the socket. */
 interface Entrance {
   readonly tls: boolean;
   tokenOf(request: FastifyRequest): string | null;
@@ -129,7 +129,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   };
 }
 
-/** What never leaves the machine needs no TLS. */
+/** Loopback traffic needs no TLS. */
 function isLoopback(address: string): boolean {
   return address === 'localhost' || address === '::1' || address.startsWith('127.');
 }
@@ -139,14 +139,14 @@ function newApp(
   trustedProxies: readonly string[],
 ): FastifyInstance {
   const options = {
-    bodyLimit: ANONYMOUS_BODY_BYTES_MAX, // Nothing but the API takes more.
+    bodyLimit: ANONYMOUS_BODY_BYTES_MAX, // Only the API routes accept more.
     requestTimeout: REQUEST_TIMEOUT_MS,
     trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
     forceCloseConnections: true,
     schemaController: NO_ROUTE_SCHEMAS,
     routerOptions: { maxParamLength: PARAMETER_CHARS_MAX },
   };
-  // The type of an app over TLS differs in its raw server only, which nobody here touches.
+  // An HTTPS app's type differs only in its raw server, which this code does not use.
   return https ? (fastify({ ...options, https }) as unknown as FastifyInstance) : fastify(options);
 }
 
@@ -175,7 +175,7 @@ function serveApi(
       seesWholeGateway(await entrance.callerOf(request)),
   });
   app.register(async (api) => {
-    // They belong to the routes, however a request writes their path.
+    // Attach the hooks to the routes, so that they apply however a request spells the path.
     api.addHook('onRoute', (route) => {
       route.bodyLimit = BODY_BYTES_MAX;
     });
@@ -246,8 +246,8 @@ function serveTokenApi(
 }
 
 function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
-  // The prefix makes a browser refuse the cookie from anything but this host over TLS (RFC 6265bis §4.1.3.2).
-  // A trusted proxy that ends TLS says so in X-Forwarded-Proto.
+  // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
+  // that terminates TLS says so in X-Forwarded-Proto.
   const cookieFor = ({ protocol }: FastifyRequest) =>
     tls || protocol === 'https'
       ? { name: '__Host-sealgate', more: '; Secure' }

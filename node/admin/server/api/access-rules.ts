@@ -13,7 +13,7 @@ import { AREA_ROLES, type Area, type ProcedureMeta } from './procedure-meta.ts';
 export interface Procedure extends ProcedureMeta {
   /** `topic.procedure` */
   readonly name: string;
-  /** Null: it takes none. */
+  /** Null if it takes no input. */
   readonly input: z.ZodType | null;
   /** Runs it with every check that a request from the admin UI gets. Rejects with TRPCError. */
   call(context: object, input: unknown): Promise<unknown>;
@@ -38,14 +38,14 @@ export function listProcedures(router: AnyRouter): Procedure[] {
 }
 
 export interface Permission {
-  /** `see-queue`, `change-queue` */
+  /** For example `see-queue` or `change-queue`. */
   readonly name: string;
   readonly area: Area;
   /** The built-in role that has this permission to change; null for a permission to view. */
   readonly role: Role | null;
 }
 
-/** What custom roles are made of. */
+/** The permissions from which custom roles are built. */
 export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap((area) => {
   const role = AREA_ROLES[area];
   const see = { name: `see-${area}`, area, role: null };
@@ -79,7 +79,7 @@ interface Rights {
   readonly roles: readonly Role[];
   /** The permissions of the operator's custom roles. */
   readonly permissions?: readonly string[];
-  /** The organisation that the operator is restricted to; null: none. */
+  /** The organisation that the operator is restricted to, if any. */
   readonly organisation: string | null;
 }
 

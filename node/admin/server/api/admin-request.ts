@@ -1,43 +1,46 @@
 /**
- * What all services share: the actor of a command, refusals and pages.
+ * What all services share: the actor of a command, refusals and pagination.
  *
- * Results go over the wire as JSON: no bigint (positions are decimal strings), Uint8Array only where a parameter or result is
- * declared so, and times in milliseconds since 1970.
- * A rejected command throws `AdminRefusal`, and an unreachable process `AdminRefusal('unavailable')`. Any other error is a bug.
- * `Actor` is recorded in a command's events: who, why, and the request ID that makes a repeated request record only once.
+ * Results are sent as JSON: no bigint (positions are decimal strings), Uint8Array only where declared, and times in
+ * milliseconds since the Unix epoch.
+ *
+ * A rejected command throws `AdminRefusal`, and an unreachable process `AdminRefusal('unavailable')`. Any other error
+ * is a bug.
+ *
+ * `Actor` is recorded in a command's events: who, why, and the request ID that makes a repeated request idempotent.
  */
 
 export interface Actor {
   /** `operator/<id>` or `cli`. */
   readonly actor: string;
-  /** As the operator gave it; empty when none was asked. */
+  /** As entered by the operator; empty if none was required. */
   readonly reason: string;
-  /** UUID of the request; drafts of events derive their ids from it. */
+  /** The request's UUID, from which event IDs are derived. */
   readonly requestId: string;
   readonly atMs: number;
 }
 
 export type RefusalCode =
-  | 'unknown' // no such thing
+  | 'unknown' // not found
   | 'already-known'
-  | 'conflict' // changed by someone else meanwhile
+  | 'conflict' // changed concurrently
   | 'expired'
   | 'revoked'
   | 'wrong-password'
-  | 'wrong-code' // of an authenticator app
-  | 'guessable' // a new password
+  | 'wrong-code' // from an authenticator app
+  | 'guessable' // a new password is too weak
   | 'malformed' // unreadable file or text
   | 'not-exportable'
-  | 'not-allowed' // the domain says no; the message says why
-  | 'needs-consent' // another operator has to approve it first
-  | 'needs-confirmation' // the operator has to prove again who they are
+  | 'not-allowed' // rejected by a domain rule; the message says why
+  | 'needs-consent' // needs four-eyes approval
+  | 'needs-confirmation' // the operator must re-authenticate
   | 'last-administrator'
-  | 'no-such-moment' // the log does not have the moment that was asked for
-  | 'only-now' // asked of a past moment: a change, or what is not in the log
-  | 'unavailable' // a process that is needed does not answer
-  | 'not-writable'; // the log takes no changes now
+  | 'no-such-moment' // the requested point in time is not in the event log
+  | 'only-now' // not available in a past view
+  | 'unavailable' // a required process is not responding
+  | 'not-writable'; // the event log is not writable
 
-/** An expected refusal; `message` is for the operator and may name what was refused, never a secret. */
+/** An expected refusal. `message` is shown to the operator and must never contain a secret. */
 export class AdminRefusal extends Error {
   readonly code: RefusalCode;
   constructor(code: RefusalCode, message: string) {
@@ -58,11 +61,11 @@ export interface Page<T> {
   readonly total: number;
 }
 
-/** `page` counts from 0; `search` is matched without case in the fields that a row shows. */
+/** `page` is 0-based. `search` is matched case-insensitively against a row's visible fields. */
 export interface PageRequest {
   readonly search: string;
   readonly page: number;
   readonly pageRows: number;
-  /** A field of the rows, with `-` before it for downwards; absent: the list's own order. */
+  /** A row field, prefixed with `-` for descending order. If absent, the list's default order applies. */
   readonly order?: string | undefined;
 }

@@ -1,8 +1,8 @@
-/** For a session, token or password that another gateway may have recorded a moment ago, as behind a load balancer. */
+/** Waits for a session, token or password that another gateway may have just recorded, as happens behind a load balancer. */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 
-const WAIT_MS = 5_000; // A cluster that is well takes milliseconds; one that is not must not keep operators out.
+const WAIT_MS = 5_000; // A healthy cluster takes milliseconds; an unhealthy one must not lock operators out.
 
 interface Deps {
   readonly ledger: {
@@ -12,7 +12,10 @@ interface Deps {
   readonly feed: Pick<ModelsFeed, 'reached'>;
 }
 
-/** Resolves, always: when the read models have all that any gateway has confirmed, or when that cannot be known. */
+/**
+ * Resolves once the read models have everything that any gateway has confirmed, or when that cannot be determined.
+ * Never rejects.
+ */
 export async function waitForCluster({ ledger, feed }: Deps): Promise<void> {
   const reach = async (): Promise<void> => {
     if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);

@@ -6,29 +6,29 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { AccessRules } from './access-rules.ts';
 import type { Actor } from './admin-request.ts';
 
-/** Who calls a procedure. */
+/** The caller of a procedure. */
 export interface Caller {
-  /** As it goes into events: `operator/<id>` or `cli`. */
+  /** As recorded in events: `operator/<id>` or `cli`. */
   readonly actor: string;
   readonly name: string;
-  /** Of `cli`: the user of the machine, as the command says it. */
+  /** For `cli`, the system user that the command reports. */
   readonly systemUser?: string;
   readonly roles: readonly Role[];
   readonly ownRoles?: readonly string[] | undefined;
-  /** All that he may call: what his roles allow within his organisation. */
+  /** The procedures that the caller's roles and organisation allow. */
   readonly procedures: ReadonlySet<string>;
-  /** The one that he sees and changes; null: all, and the gateway itself. */
+  /** The organisation that the caller is restricted to; null for all of them and the gateway itself. */
   readonly organisation: string | null;
-  /** Nothing but a new password may be set. */
+  /** The caller must change their password before doing anything else. */
   readonly mustChange: boolean;
-  /** Nothing but a second factor may be set up. */
+  /** The caller must set up 2FA before doing anything else. */
   readonly mustSetUpFactor?: boolean;
   /** Absent for the command line and for API tokens. */
   readonly session?: {
     readonly id: string;
-    /** The operator has proven who they are within the last minutes. */
+    /** Whether the operator authenticated within the last few minutes. */
     readonly isRecent: boolean;
-    /** The policy asks for that before procedures declared as `dangerous`. */
+    /** Whether the policy requires that for procedures declared as `dangerous`. */
     readonly confirmsDangerous: boolean;
   };
 }
@@ -43,14 +43,14 @@ export interface AdminContext {
   readonly services: AdminServices;
   readonly access: AccessRules;
   readonly log: Log;
-  /** Of a change: the ids that its events are recorded under, for its line in the operators' log. */
+  /** For a change, the request IDs of its events, which go into its log line. */
   readonly requestIds?: string[];
   /** Null before sign-in. */
   readonly caller: Caller | null;
   readonly address: string;
-  /** The past moment that the request asks about, as it was written. */
+  /** The point in time that the request asks about, as written. */
   readonly at?: string | undefined;
   readonly token: string | null;
-  /** Sets (or with null removes) the session cookie of the answer. */
+  /** Sets the response's session cookie; null removes it. */
   setToken(token: string | null): void;
 }

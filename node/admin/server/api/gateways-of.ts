@@ -1,4 +1,4 @@
-/** The gateways that hold keys, today or at a past moment. A witness holds none. */
+/** The gateways that hold keys, now or in a past view. Witnesses hold none. */
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ServiceDeps } from './service-deps.ts';
 
@@ -8,7 +8,7 @@ export async function gatewaysOf(
   const { past, models, ledger, settings, cluster } = deps;
   const { members } = past ? models.gateways : await cluster.view();
   if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
-  // A gateway on its own is in no list of members, but it has signed every event.
+  // A standalone gateway is in no member list, but it signed every event.
   return (await ledger.read(models.position, 1)).map(({ node }) => {
     const { members: today } = past.today.gateways;
     return {

@@ -1,4 +1,4 @@
-/** A name that an operator gave, if there is such an organisation. */
+/** Validates an organisation name entered by an operator. */
 
 import type { ReadModels } from '#projections/read-models.ts';
 import { AdminRefusal } from './admin-request.ts';

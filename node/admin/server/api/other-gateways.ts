@@ -1,7 +1,7 @@
 /**
- * The other gateways of the cluster, as the admin server asks them through `peer`. Without a cluster there are none.
+ * Sends requests to the cluster's other gateways through `peer`. A standalone gateway has none.
  *
- * Who has not answered in its time is silent. A gateway that the majority knows to be gone is not asked.
+ * A gateway that times out counts as unreachable. One that the majority knows to be down is not contacted.
  */
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
@@ -11,10 +11,10 @@ export interface GatewayName {
 }
 
 export interface OtherGateways {
-  /** This one; names are empty on a gateway on its own. */
+  /** This gateway. The names are empty on a standalone gateway. */
   self(): GatewayName;
   readonly isAlone: boolean;
-  /** Asks all others at once; null: no answer. */
+  /** Queries all others in parallel. `answer` is null if there was no response. */
   ask(query: (node: string) => Promise<string | null>): Promise<(GatewayName & { answer: string | null })[]>;
   close(): void;
 }

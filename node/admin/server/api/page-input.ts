@@ -1,10 +1,10 @@
-/** The input of every procedure that answers with one page of a long list. */
+/** The input of every procedure that returns one page of a long list. */
 import { z } from 'zod';
 
-const SEARCH_CHARS_MAX = 320; // An address.
-export const PAGE_ROWS_MAX = 2_000; // The page saves a list in such pieces.
+const SEARCH_CHARS_MAX = 320; // The longest address.
+export const PAGE_ROWS_MAX = 2_000; // The chunk size in which the UI exports a list.
 
-/** `fields`: those of a row that the list can be sorted by; with `-` before it, downwards. */
+/** `fields` are the sortable row fields. A `-` prefix means descending order. */
 export const orderInput = <const Field extends string>(...fields: Field[]) =>
   z.enum(fields.flatMap((field) => [field, `-${field}`])).optional();
 

@@ -1,4 +1,4 @@
-/** A table as a spreadsheet saves it: in any separator and encoding that it marks, or refused with its line. */
+/** Parses a table saved by a spreadsheet, detecting its separator and encoding. Errors name the line. */
 import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { AdminRefusal } from './admin-request.ts';
@@ -6,7 +6,7 @@ import { AdminRefusal } from './admin-request.ts';
 const SEPARATORS = [',', ';', '\t'];
 
 export interface TableRow {
-  /** Where it begins; counts from 1. */
+  /** The 1-based line on which the row starts. */
   readonly line: number;
   readonly cells: readonly string[];
 }
@@ -20,9 +20,9 @@ export function textOf(bytes: Uint8Array): string {
 export const readTable = (bytes: Uint8Array): string[][] =>
   rowsOf(textOf(bytes)).map(({ cells }) => [...cells]);
 
-/** Empty lines are left out. */
+/** Skips empty lines. */
 export function rowsOf(given: string): TableRow[] {
-  // One kind of line end, since tables that were joined have several. Excel's own first line is none of the table.
+  // Normalise line ends, which are mixed in concatenated files, and drop Excel's `sep=` line.
   const text = given.replace(/\r\n?/g, '\n').replace(/^sep=.(?=\n)/i, '');
   try {
     const rows = parse(text, {
@@ -43,8 +43,8 @@ export function rowsOf(given: string): TableRow[] {
 }
 
 /**
- * Spreadsheets write another separator in each country. It is the one that most lines have: names of a directory hold more
- * commas than a table has columns. What stands in quotes does not count.
+ * The separator depends on the spreadsheet's locale. Choose the one that occurs in the most lines rather than most
+ * often, because DNs contain more commas than a table has columns. Quoted text is ignored.
  */
 function separatorOf(text: string): string {
   const lines = text.replace(/"(?:[^"]|"")*"/g, '').split('\n');

@@ -1,28 +1,28 @@
 /**
- * What a request must show before anything reads its body: that a page of ours sends it, and, when it is large, that an
- * operator is signed in.
+ * Checks made before a request's body is read: it must come from our own UI and, if it is large, from a signed-in
+ * operator.
  *
- * Forged requests: a browser sends no custom header across origins without asking first (CORS), and we never allow it;
- * browsers that say where a request comes from must say `same-origin` (Fetch Metadata). The cookie is SameSite=Strict.
+ * CSRF protection: browsers send no custom header across origins without a CORS preflight, which we never allow;
+ * `Sec-Fetch-Site`, if present, must be `same-origin`; and the cookie is SameSite=Strict.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 
-/** Every call of the page and of the command line carries it. */
+/** Sent with every call from the admin UI and the command line. */
 export const REQUEST_HEADER = 'x-sealgate-request';
-/** The page says when nobody has touched it for a while: such a call does not keep a session alive. */
+/** Sent by the UI when the user has been inactive. Such a call does not keep the session alive. */
 export const IDLE_HEADER = 'x-sealgate-idle';
-/** Of the command line, for an operator with a second factor: a random name of this run, a space, and the code. */
+/** Sent by the command line for an operator with 2FA: a random ID for this run, a space and the code. */
 export const CODE_HEADER = 'x-sealgate-code';
-/** The past moment that a request asks about: a log position or a time (node/admin/audit/moment.ts). */
+/** The point in time that a request asks about: an event log position or a time (node/admin/audit/moment.ts). */
 export const AT_HEADER = 'x-sealgate-at';
 
-/** The command line says who sits at it; believed on its socket only. */
+/** The system user who runs the command line. Trusted only on its socket. */
 export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';
 
-export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // A sign-in has a name and a password.
-export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A file of 10 MB as base64 and a little.
+export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // Enough for a sign-in.
+export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A 10 MB file as base64, plus some overhead.
 
-/** Null = go on; otherwise the answer has been sent. */
+/** Returns null if the request may proceed. Otherwise the response has been sent. */
 export async function rejectForgedRequest(
   request: FastifyRequest,
   reply: FastifyReply,

@@ -15,18 +15,18 @@ export interface ServiceDeps extends ProcessContext {
   readonly keys: KeysPort;
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
-  /** Set when `models` are those of a past moment: its time, and the models of the present. */
+  /** Set in a past view: its time, and the current read models. */
   readonly past?: { readonly atMs: number; readonly today: ReadModels };
 }
 
-/** The time for which these parts answer. */
+/** The current time, or that of the past view. */
 export const clockOf = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
 
 export function metaOf(by: Actor): CommandMeta {
   return { requestId: by.requestId, actor: by.actor, reason: by.reason, atMs: by.atMs };
 }
 
-/** The words of deciders → the words of the admin server, with a text for the operator. */
+/** Maps the deciders' refusals to the admin server's codes and a text for the operator. */
 const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   'already-exists': ['already-known', 'This entry already exists.'],
   'already-known': ['already-known', 'This entry is already known.'],
@@ -139,7 +139,7 @@ export function refusal(word: string): AdminRefusal {
   return new AdminRefusal(code, message);
 }
 
-/** Executes a command and waits until the page's own read models show it. Rejects with AdminRefusal. */
+/** Executes a command and waits until the local read models reflect it. Rejects with AdminRefusal. */
 export async function perform<C, E extends { readonly type: string }, S, R extends string>(
   deps: ServiceDeps,
   decider: Decider<C, E, S, R>,
@@ -153,13 +153,13 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   return done.state;
 }
 
-/** Read models have reached the head of the log. */
+/** Waits until the read models have reached the head of the event log. */
 export async function awaitReadModels(deps: Pick<ServiceDeps, 'ledger' | 'feed'>): Promise<void> {
   const { position } = await deps.ledger.head();
   await deps.feed.reached(position);
 }
 
-/** Errors of the ledger and the keys process in the admin server's words; a bug stays what it is. */
+/** Converts expected errors of the ledger and the `keys` process to refusals. Other errors are returned unchanged. */
 export function toRefusal(error: Error & { code?: string }): Error {
   if (error instanceof AdminRefusal) return error;
   switch (error.code) {

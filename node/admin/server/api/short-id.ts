@@ -1,12 +1,12 @@
 /**
- * Ids as people type them: whole, or shortened to their beginning, as the tables, the trace and the page show them. The
- * id of a mail stands for what was made of it, too: its copy in the queue, its held part.
+ * Resolves IDs as operators type them: in full, or as the prefix shown in tables and traces. A message's ID also
+ * matches the IDs derived from it, such as its queued copy or quarantined part.
  */
 import { AdminRefusal } from './admin-request.ts';
 
-/** In front of the mail's own part stand the gateway and its epoch, which all its mails share. */
+/** The gateway and epoch that precede the unique part, shared by all of that gateway's messages. */
 const SHARED = /^[a-z0-9-]+\.\d+\./;
-const OWN_CHARS_MIN = 4; // Fewer are a slip, and the only mail that waits would be taken for the one that is meant.
+const OWN_CHARS_MIN = 4; // Fewer may be a typo, which could select the only waiting message by mistake.
 const CANDIDATES_MAX = 10;
 
 interface Candidate {
@@ -14,7 +14,7 @@ interface Candidate {
   readonly recipients: readonly string[];
 }
 
-/** All that are meant; a whole id means itself alone. */
+/** All matching candidates. A full ID matches only itself. */
 export function fitting<C extends Candidate>(typed: string, candidates: readonly C[]): C[] {
   const exact = candidates.find(({ id }) => id === typed);
   if (exact) return [exact];
@@ -24,7 +24,7 @@ export function fitting<C extends Candidate>(typed: string, candidates: readonly
   return own.length < OWN_CHARS_MIN ? [] : candidates.filter(({ id }) => fits(id));
 }
 
-/** The one that is meant; refuses when none fits, with `none`, and when several do, naming them. */
+/** The single match. Throws with the message `notFound` if there is none, and lists the matches if there are several. */
 export function resolveShortId<C extends Candidate>(
   typed: string,
   candidates: readonly C[],

@@ -1,9 +1,12 @@
-/** Rows in the order that a request names. */
+/** Sorts rows in the order that a request specifies. */
 
-/** Made at the first need: it reads 2 MB of ICU's tables. */
+/** Created on first use, because it loads 2 MB of ICU tables. */
 let collator: Intl.Collator | undefined;
 
-/** `order`: a field, with `-` before it for downwards; absent: as they are. Rows without a value come last. */
+/**
+ * `order` is a field, prefixed with `-` for descending order; if absent, the order is unchanged. Rows without a value
+ * come last.
+ */
 export function sortedRows<Row>(rows: readonly Row[], order: string | undefined): readonly Row[] {
   if (order === undefined) return rows;
   collator ??= new Intl.Collator('en', { numeric: true });

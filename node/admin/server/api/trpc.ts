@@ -36,7 +36,7 @@ const t = initTRPC
   .context<AdminContext>()
   .meta<ProcedureMeta>()
   .create({
-    isDev: false, // No stack in an answer.
+    isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
       const invalid =
@@ -52,7 +52,7 @@ const t = initTRPC
     },
   });
 
-/** Turns an expected refusal into its answer, leaves a bug a bug. */
+/** Converts an AdminRefusal to a tRPC error, and leaves other errors unchanged. */
 const withRefusals = t.middleware(async ({ next }) => {
   const result = await next();
   if (!result.ok && result.error.cause instanceof AdminRefusal) {
@@ -88,7 +88,7 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
   return next();
 });
 
-/** A request that names a past moment changes nothing, and gets the services of that moment. Who calls is judged as of today. */
+/** A request for a past moment gets that moment's services and cannot change anything. Access is checked against current roles. */
 const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
   if (at === undefined || meta?.past === 'ignored') return next();
@@ -105,7 +105,7 @@ const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   );
 });
 
-/** Text that ends in an event or a header: one line, no control characters. */
+/** Text that ends up in an event or a header: one line, without control characters. */
 export const line = (max: number) =>
   z
     .string()
@@ -121,10 +121,10 @@ export const reason = line(REASON_CHARS_MAX).min(
 );
 export const optionalReason = line(REASON_CHARS_MAX).default('');
 
-/** As `sealgate organisations` lists it. */
+/** As listed by `sealgate organisations`. */
 export const organisationName = z.string().trim().min(1).max(40);
 
-/** Who and why, for the events of one command. */
+/** The actor and reason to record in one command's events. */
 export function actorOf(ctx: AdminContext, why: string): Actor {
   if (!ctx.caller) throw new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   const { actor, systemUser } = ctx.caller;

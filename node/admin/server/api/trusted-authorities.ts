@@ -1,4 +1,4 @@
-/** The input that names whom the certificate of a server must be from: PEM, or empty for the built-in authorities. */
+/** The input for the CAs to trust for a server's certificate: PEM, or empty for the built-in CAs. */
 import { z } from 'zod';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/;
@@ -7,5 +7,5 @@ export const trustedAuthorities = z
   .string()
   .max(100_000)
   .refine((text) => text === '' || CERTIFICATE.test(text), 'CA certificates in PEM format')
-  // It stands in the log in clear, for ever.
+  // The value is stored in the event log, unencrypted and permanently.
   .refine((text) => !text.includes('PRIVATE KEY'), 'certificates only, without a private key');

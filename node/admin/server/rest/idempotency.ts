@@ -1,9 +1,10 @@
 /**
- * Does a change once for each idempotency key, whichever gateway is asked, and gives its answer again
+ * Runs a change once per idempotency key, on whichever gateway receives it, and replays its response
  * (docs/development/adr/0015-idempotency-keys.md).
  *
- * The procedure never runs a second time after it has recorded something: one that makes a password would answer with a password
- * that the log does not have. Errors: `Problem`, `AdminRefusal` when the log takes nothing, and whatever `run` rejects with.
+ * A procedure never runs again once it has recorded something: one that generates a password would return a password
+ * that is not in the event log. Errors: `Problem`, `AdminRefusal` if the event log is not writable, and whatever `run`
+ * rejects with.
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes, randomUUID } from 'node:crypto';
 import {
@@ -19,12 +20,12 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { Problem, problemOf } from './problem.ts';
 import type { KeyedRequest } from './tokens-types.ts';
 
-const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes so long: the gateway that began it is gone.
-const SEALED_CHARS_MAX = 32 * 1024; // An event stays for ever.
-const REMEMBERED_MS = 15 * 60_000; // A client that lost an answer asks again within minutes.
-const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024; // Of all answers together.
+const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes this long, so the gateway that started it is gone.
+const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
+const REMEMBERED_MS = 15 * 60_000; // A client that lost a response retries within minutes.
+const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
 const SCAN_EVENTS = 500;
-const SCAN_EVENTS_MAX = 20_000n; // A fifth of a second.
+const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
@@ -64,7 +65,7 @@ export function idempotent(
       at: nowMs(),
     }).catch(throwRefusal);
     if (started.kind === 'refused') throw underWay();
-    // The caller gets the outcome even if the log does not: a repetition then finds an attempt without an end.
+    // The caller gets the outcome even if recording it fails. A retry then finds an unfinished attempt.
     const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>
       record({ type: 'EndApiRequest', attempt, outcome, answer, at: nowMs() }).catch((error: Error) =>
         log.warn({ actor, procedure, error: error.message }, 'cannot record the end of a request'),
@@ -102,7 +103,7 @@ async function refuseSecondRun(
   }
 }
 
-/** False only when the token has surely recorded nothing after `position`. */
+/** Returns false only if the token has definitely recorded nothing after `position`. */
 async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint): Promise<boolean> {
   for (let from = position + 1n; from < position + SCAN_EVENTS_MAX; ) {
     const events = await ledger.read(from, SCAN_EVENTS);
@@ -114,11 +115,11 @@ async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint
   return true;
 }
 
-/** Only the client has token and key. */
+/** Derives a secret from the token and the key, which only the client has. */
 const derived = ({ token, key }: KeyedRequest, purpose: string): Buffer =>
   createHmac('sha256', token).update(`${key}\n${purpose}`).digest();
 
-/** The order of an object's fields is no difference. */
+/** Serialises with sorted keys, so that field order does not matter. */
 const sortedJson = (input: unknown): string =>
   JSON.stringify(input ?? {}, (_name, value: unknown) =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -143,7 +144,7 @@ function opened(request: KeyedRequest, answer: string): string {
   );
 }
 
-/** Sealed answers of the last minutes, also those that must not stand in the log. */
+/** Caches recent sealed responses, including those that must not be stored in the event log. */
 function answerMemory(): {
   get(stream: string): string | undefined;
   keep(stream: string, answer: string): void;

@@ -1,4 +1,4 @@
-/** The API for machines as an OpenAPI 3.1 document, made from the schemas that check the procedures' input and those of their answers. */
+/** Builds the REST API's OpenAPI 3.1 document from the procedures' input and response schemas. */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
@@ -15,7 +15,7 @@ const CONTROLS = '\\x00-\\x1f\\x7f-\\x9f';
 export type Schema = Record<string, unknown>;
 
 export interface AnswerSchemas {
-  /** By the name of the procedure. */
+  /** By procedure name. */
   readonly answers: Readonly<Record<string, Schema>>;
   /** The named types that they refer to. */
   readonly components: Readonly<Record<string, Schema>>;
@@ -107,7 +107,7 @@ function operation(
   };
 }
 
-/** A schema, and the parts of it that contain themselves: in the document, `#` is the document and not the schema. */
+/** Extracts a schema and its recursive parts as components, because in the document `#` refers to the document, not the schema. */
 function components(name: string, schema: z.ZodType): Record<string, Schema> {
   const text = JSON.stringify(
     z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: withoutFlaggedPattern }),
@@ -118,7 +118,7 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
     $defs = {},
     ...whole
   } = JSON.parse(text, (key, value: unknown) => {
-    // Few languages beside JavaScript know the class by its name; it only stands within brackets.
+    // Few languages other than JavaScript know this class by name. It occurs only inside brackets.
     if (key === 'pattern' && typeof value === 'string') return value.replaceAll('\\p{Cc}', CONTROLS);
     if (key !== '$ref' || typeof value !== 'string') return value;
     return `${COMPONENTS}${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
@@ -127,7 +127,7 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
   return { [name]: whole, ...Object.fromEntries(parts) };
 }
 
-/** JSON Schema has no flags: a pattern that ignores case would refuse there what the gateway takes. */
+/** JSON Schema has no regex flags, so a case-insensitive pattern would reject input that the gateway accepts. */
 function withoutFlaggedPattern({
   zodSchema,
   jsonSchema,

@@ -1,10 +1,10 @@
-/** Errors of the API for machines (RFC 9457): a word for programs, what happened, and what to do. */
+/** REST API errors (RFC 9457): a machine-readable code, a description and a remedy. */
 import { TRPCError } from '@trpc/server';
 import { getHTTPStatusCodeFromError } from '@trpc/server/http';
 import { z } from 'zod';
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 
-/** Status, and what to do. */
+/** The HTTP status and remedy for each code. */
 const OWN_PROBLEMS = {
   'no-token': [401, 'Create a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
   'out-of-scope': [403, 'Use a token whose scope includes this procedure and whose creator may call it.'],
@@ -51,7 +51,7 @@ export const problemSchema = z.object({
 });
 type ProblemBody = Omit<z.infer<typeof problemSchema>, 'title'>;
 
-/** A request that the API itself refuses, before or in place of the procedure. */
+/** An error raised by the API layer itself rather than by a procedure. */
 export class Problem extends Error {
   readonly code: keyof typeof OWN_PROBLEMS;
   constructor(code: keyof typeof OWN_PROBLEMS, detail: string) {
@@ -69,7 +69,7 @@ function own(code: Problem['code'], detail: string): ProblemBody {
 const pointerOf = (path: readonly PropertyKey[]): string =>
   path.map((step) => `/${String(step).replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 
-/** A fault says nothing of itself. */
+/** Internal errors reveal no details. */
 export function problemOf(error: unknown): ProblemBody {
   if (error instanceof Problem) return own(error.code, error.message);
   const cause = error instanceof TRPCError && error.code === 'BAD_REQUEST' ? error.cause : null;
@@ -84,10 +84,10 @@ export function problemOf(error: unknown): ProblemBody {
     return { status, code, detail: error.message, remedy: REMEDIES[code] ?? CHANGE_REQUEST };
   }
   if (error instanceof AdminRefusal) {
-    // The log did not take the idempotency key: the procedure has not run.
+    // The idempotency key could not be recorded, so the procedure has not run.
     return { status: 503, code: error.code, detail: error.message, remedy: RETRYABLE };
   }
-  // Of the HTTP server. Its texts may quote the body.
+  // Errors from the HTTP server. Their messages may quote the body, so they are not passed on.
   const { statusCode } = error as { statusCode?: number };
   if (statusCode === 413) return own('too-large', 'The request is too large.');
   if (statusCode === 415) return own('not-json', 'The body is not marked as JSON.');

@@ -1,7 +1,9 @@
 /**
- * The API for machines: `POST /api/v1/<topic>/<procedure>` with JSON and a token, over the procedures of the page (docs/reference/api.md).
+ * The REST API: `POST /api/v1/<topic>/<procedure>` with JSON and a token, backed by the admin UI's procedures
+ * (docs/reference/api.md).
  *
- * It never looks at a cookie, so another site cannot make a browser call it. The token is checked before a body is read.
+ * Procedure calls never use cookies, so another site cannot make a browser call them. The token is checked before the
+ * body is read.
  */
 import { STATUS_CODES } from 'node:http';
 import { TRPCError } from '@trpc/server';
@@ -22,7 +24,7 @@ export interface RestDeps {
   readonly services: AdminServices;
   readonly log: Log;
   contextOf(caller: Caller, request: FastifyRequest): AdminContext | Promise<AdminContext>;
-  /** For the description, which the page offers. */
+  /** For the OpenAPI document, which the admin UI links to. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
 
@@ -89,11 +91,11 @@ async function answer(
   const given = request.headers['idempotency-key'];
   if (given === undefined || !procedure.changes) return { json: await run(), isReplay: false };
 
-  // The draft of the IETF writes it in quotes; most clients do not.
+  // The IETF draft quotes the value; most clients do not.
   const key = String(given).replace(/^"(.*)"$/, '$1');
   if (!IDEMPOTENCY_KEY.test(key))
     throw new Problem('invalid-input', 'An Idempotency-Key has 1 to 255 ASCII characters and no space.');
-  // A slip in the input does not use up the key.
+  // Validate first, so that invalid input does not consume the key.
   const checked = await procedure.input?.safeParseAsync(input);
   if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
   return deps.services.tokens.once(
@@ -124,7 +126,7 @@ function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply,
   if (problem.code === 'out-of-scope')
     reply.header('www-authenticate', 'Bearer realm="sealgate", error="insufficient_scope"');
   if (problem.code === 'wrong-method') reply.header('allow', 'POST');
-  // RFC 9457 §4.2.1: without a type, the title is the phrase of the status.
+  // RFC 9457 §4.2.1: without a type, the title is the status phrase.
   const body = JSON.stringify({ title: STATUS_CODES[problem.status], ...problem });
   return reply.code(problem.status).type('application/problem+json').send(body);
 }

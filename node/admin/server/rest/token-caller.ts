@@ -1,4 +1,7 @@
-/** Who calls with a token (RFC 6750 §2.1): its maker as of now, narrowed by the token's scope and organisation. */
+/**
+ * Resolves a bearer token (RFC 6750 §2.1) to a caller: its creator's current rights, narrowed by the token's scope and
+ * organisation.
+ */
 import { tokenActor } from '#domain/admin/api-tokens/api-token.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminServices, Caller } from '#node/admin/server/api/context.ts';
@@ -20,7 +23,7 @@ const ENDED: Readonly<Record<Exclude<TokenRow['state'], 'valid'>, string>> = {
 
 const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } as const;
 
-/** A Problem says why nobody calls. */
+/** Returns a Problem if the token is not accepted. */
 export async function tokenCaller(
   services: Pick<AdminServices, 'tokens' | 'operators'>,
   access: AccessRules,
@@ -48,7 +51,7 @@ export async function tokenCaller(
     caller: {
       actor: tokenActor(row.id, row.maker),
       name: `token/${row.id}`,
-      roles: [], // What asks for a role instead of a procedure is for persons.
+      roles: [], // Checks by role rather than by procedure apply only to operators.
       procedures: new Set(allowed.map(({ name }) => name)),
       organisation,
       mustChange: false,
@@ -56,7 +59,7 @@ export async function tokenCaller(
   };
 }
 
-/** For `/metrics`, which is no procedure. */
+/** For `/metrics`, which is not a procedure. */
 export async function mayReadMetrics(
   services: Pick<AdminServices, 'tokens' | 'operators'>,
   access: AccessRules,

@@ -1,4 +1,4 @@
-/** Procedures about the tokens of the API for machines. An operator of one organisation sees and makes only tokens of that one. */
+/** Procedures for API tokens. An operator restricted to one organisation sees and creates only that organisation's tokens. */
 import { z } from 'zod';
 import { TOKEN_DAYS_MAX } from '#domain/admin/api-tokens/api-token.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -17,7 +17,7 @@ import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
 import type { TokenRow } from './tokens-types.ts';
 
 const DAYS_USUAL = 90;
-const SCOPE_WORDS_MAX = 100; // With more, a topic says it shorter.
+const SCOPE_WORDS_MAX = 100; // Beyond this, use topic scopes.
 
 async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]> {
   const own = caller?.organisation ?? null;
@@ -35,7 +35,7 @@ export const tokensRouter = router({
     ({ ctx }) => tokensOf(ctx),
   ),
 
-  /** The words that this operator can put into a scope. */
+  /** The scopes that this operator can grant. */
   scopes: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
     ({ ctx }) => scopeWords(ctx),
   ),

@@ -1,4 +1,4 @@
-/** Tokens from the read models; changes by their decider. */
+/** Reads API tokens from the read models and changes them through their decider. */
 import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -10,8 +10,8 @@ import { idempotent } from './idempotency.ts';
 import type { TokenRow } from './tokens-types.ts';
 
 const TOKEN_BYTES = 32;
-const TOKEN_PREFIX = 'sgt_'; // Lets a scanner for secrets find one in a repository.
-const ID_BYTES = 3; // Tell a token from its successor with the same name.
+const TOKEN_PREFIX = 'sgt_'; // Lets secret scanners find a token in a repository.
+const ID_BYTES = 3; // Distinguishes a token from a later one with the same name.
 
 const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
 
@@ -23,7 +23,7 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
     /** Newest first. */
     list: async (): Promise<readonly TokenRow[]> =>
       [...apiTokens.all()].reverse().map((token) => rowOf(token, deps.nowMs())),
-    /** The token is in this answer and nowhere else. */
+    /** The token is returned only here and is never stored. */
     async make(
       {
         name,
@@ -47,14 +47,14 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
     async revoke({ id }: { id: string }, by: Actor) {
       await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
     },
-    /** In whatever state it is; null: there never was such a token. */
+    /** Returns the token in any state, or null if it never existed. */
     async find(token: string): Promise<TokenRow | null> {
       const sha256 = sha256Of(token);
       const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
       const found = known() ?? (await waitForCluster(deps).then(known));
       return found ? rowOf(found, deps.nowMs()) : null;
     },
-    /** `run` gives the answer as JSON. */
+    /** `run` returns the response as JSON. */
     once: idempotent(deps),
   };
 }

@@ -1,10 +1,10 @@
 export interface TokenRow {
-  /** Its name and some random digits. */
+  /** The token's name with a random suffix. */
   readonly id: string;
   /** `operator/<id>`, or `cli`. */
   readonly maker: string;
   readonly scope: readonly string[];
-  /** Null: whatever its maker sees. */
+  /** If null, the token sees whatever its creator sees. */
   readonly organisation: string | null;
   readonly madeAtMs: number;
   readonly untilMs: number;
@@ -12,12 +12,12 @@ export interface TokenRow {
 }
 
 export interface KeyedRequest {
-  /** As the client sent them. */
+  /** The token and key as sent by the client. */
   readonly token: string;
   readonly key: string;
   readonly actor: string;
   readonly procedure: string;
-  /** As the procedure declares. */
+  /** From the procedure's declaration. */
   readonly storesResponse?: true | undefined;
   readonly input: unknown;
 }

@@ -2,19 +2,25 @@
  * Authenticates operators by password, code or passkey, with lockout. The response and its timing are the same for an
  * unknown account, a disabled account and a wrong password.
  */
+
+import {
+  type CredentialsCommand,
+  credentialsDecider,
+  credentialsStream,
+  hasFactor,
+} from '#domain/admin/operators/credentials.ts';
+import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
-import { attempt, isWritable, selfActor, type SignInDeps, withTimeout } from './sign-in-deps.ts';
-import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
-import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
-import { credentialsDecider, credentialsStream, hasFactor, type CredentialsCommand } from '#domain/admin/operators/credentials.ts';
-import { digestOf, type Account } from './sessions.ts';
-import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
-import { openSecret, openTicket } from './sealed-values.ts';
-import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
-import { type OperatorsService } from './operators-service.ts';
-import { type SignInMethod } from '#domain/admin/operators/session.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
+import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
+import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
+import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
+import type { OperatorsService } from './operators-service.ts';
+import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
+import { openSecret, openTicket } from './sealed-values.ts';
+import { type Account, digestOf } from './sessions.ts';
+import { attempt, isWritable, type SignInDeps, selfActor, withTimeout } from './sign-in-deps.ts';
 
 const USED_KEPT = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
 

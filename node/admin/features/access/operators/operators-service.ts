@@ -22,7 +22,6 @@ export interface OperatorRow {
   readonly mustChange: boolean;
 }
 
-
 export type OperatorsService = ReturnType<typeof operatorsService>;
 
 export function operatorsService(deps: ServiceDeps) {

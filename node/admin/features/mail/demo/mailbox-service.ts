@@ -55,7 +55,6 @@ interface MailboxReading {
   readonly algorithms: readonly string[];
 }
 
-
 const PARTNERS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
 const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 

@@ -163,4 +163,3 @@ export interface ExportedFile {
   readonly mediaType: string;
   readonly bytes: Uint8Array;
 }
-

@@ -1,4 +1,4 @@
-/** The thread of one question about records of decisions: it opens them, and ends with the answer. */
+/** The worker thread for one job on decision records. It exits after responding. */
 import { workerData } from 'node:worker_threads';
 import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
 import { type ReadLayout, type RecordJob, runRecordJob } from './record-jobs.ts';

@@ -1,6 +1,6 @@
 /**
- * A recorded decision, made again: the rule book of that time, the facts that it saw, and the code of now. What comes out has
- * to be what was decided then, and what the trace of the mail says. Pure.
+ * Replays a recorded decision with the rule set and facts of that time, using the current code. The result must match
+ * both the record and the message's trace. Pure.
  */
 
 import { compileRuleSet } from '#domain/policy/compile.ts';
@@ -16,17 +16,17 @@ import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
-/** What the trace says of a recipient. */
+/** A recipient's decision as shown in the trace. */
 export interface TracedDecision {
   readonly recipient: string;
   readonly rule: string | null;
-  /** Absent: no rules decided, such as when an operator returned the mail. */
+  /** Absent if no rules applied, for example when an operator bounced the message. */
   readonly ruleBook?: DecisionRecord['ruleBooks'][number] | undefined;
   readonly reasons: readonly string[];
   readonly reasonCodes?: readonly Reason[] | undefined;
 }
 
-/** One thing that is not as it was. */
+/** One difference between the original decision and the replay. */
 export interface ReplayDifference {
   readonly what: 'rule' | 'result' | 'reasons' | 'details' | 'trace';
   readonly before: string;
@@ -36,22 +36,22 @@ export interface ReplayDifference {
 export interface ReplayedDecision extends PlanResult {
   readonly recipient: string;
   readonly atMs: number;
-  /** Of the log. */
+  /** The event log position at the time of the decision. */
   readonly position: string;
   readonly ruleBook: DecisionRecord['ruleBooks'][number];
   readonly rule: string | null;
   readonly reasons: readonly string[];
   readonly reasonCodes?: readonly Reason[] | undefined;
-  /** Empty: the same decision. Anything else is a fault of the gateway. */
+  /** Empty if the decision is the same. Any difference indicates a bug in the gateway. */
   readonly differences: readonly ReplayDifference[];
-  /** Each rule that was asked, with its conditions and what they saw; empty where no rule is asked. */
+  /** Each evaluated rule, with its conditions and their inputs. Empty if no rule is evaluated. */
   readonly asked: readonly EvaluatedRule[];
 }
 
-/** Rule books by the log position of their publication. */
+/** Rule sets by the event log position of their publication. */
 export type BooksByPosition = ReadonlyMap<string, RuleSet>;
 
-/** `traced`: the recipients to look at; left out are those whose decision is not in the record. */
+/** Replays the decisions for the recipients in `traced`, omitting those that are not in the record. */
 export function replayDecision(
   record: DecisionRecord,
   books: BooksByPosition,
@@ -81,7 +81,7 @@ export function replayDecision(
 
 function askedRules(book: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
-  // Neither is asked of any rule.
+  // No rules are evaluated for either of these.
   if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
   return explainRules(book, mail, recipient, past);
 }
@@ -117,7 +117,7 @@ function differencesOf(then: RecipientPlan, now: RecipientPlan, trace: TracedDec
     pairs.push(['trace', textOf(traced), textOf(expected)]);
   }
   const differing = pairs.filter(([, before, after]) => before !== after);
-  // The whole plan differs, too, where a part of it does.
+  // If a part of the plan differs, so does the whole; report only the part.
   const relevant = differing.length > 1 ? differing.filter(([what]) => what !== 'details') : differing;
   return relevant.map(([what, before, after]) => ({ what, before, now: after }));
 }

@@ -1,6 +1,6 @@
 /**
- * A draft of the rules, tried on recorded decisions, newest first: for each recipient the rules in force and the draft are asked
- * about the same facts, so that nothing but the draft makes the difference. Pure.
+ * Tests draft rules against recorded decisions, newest first. For each recipient, the published rules and the draft are
+ * evaluated on the same facts, so any difference is due to the draft. Pure.
  */
 
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
@@ -17,24 +17,24 @@ import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { type Change, changeBetween } from './changed-decision.ts';
 
-const RECIPIENTS_MAX = 200_000; // Newsletters; what is counted has to fit into memory and into one answer.
+const RECIPIENTS_MAX = 200_000; // Bounds newsletters: the results must fit in memory and in one response.
 
 export interface DraftTrial {
   readonly published: RuleSet;
   readonly draft: RuleSet;
-  /** Organisations with rules of their own: the draft is not for them. */
+  /** Organisations with their own rules, to which the draft does not apply. */
   readonly others: readonly string[];
   readonly mailsMax: number;
   readonly sinceMs: number;
 }
 
-/** What one gateway finds; several are put together by time in `mergeTrials`. */
+/** One gateway's results, which `mergeTrials` merges by time. */
 export interface TriedMails {
-  /** Each mail that was looked at: when it was decided, and for how many recipients. */
+  /** Each examined message: when it was decided, and for how many recipients. */
   readonly mails: readonly (readonly [atMs: number, recipients: number])[];
   readonly changes: readonly Change[];
   readonly changed: readonly ChangedRecipient[];
-  /** The draft asks for what was not recorded: nothing is said about them. */
+  /** Recipients that cannot be compared, because the draft needs a fact that was not recorded. */
   readonly unknown: readonly UnknownRecipient[];
 }
 
@@ -42,9 +42,9 @@ export interface ChangedRecipient {
   readonly atMs: number;
   readonly spoolId: string;
   readonly recipient: string;
-  /** Index in `changes`. */
+  /** Index into `changes`. */
   readonly change: number;
-  /** The draft would have had a key looked for first. */
+  /** Whether the draft would have triggered a key lookup first. */
   readonly looksForKey: boolean;
 }
 
@@ -53,14 +53,14 @@ export interface UnknownRecipient {
   readonly spoolId: string;
   readonly recipient: string;
   /**
-   * Name of the header field; an address to which the draft forwards; `*`: the draft has words that are newer than the record;
-   * `*people`: no directory was asked about the sender or the recipient, since no rule needed it.
+   * The missing fact: a header field name; an address that the draft forwards to; `*` if the draft uses keywords newer
+   * than the record; or `*people` if no directory lookup was made because no rule needed one.
    */
   readonly asked: string;
 }
 
 export interface DraftEvaluator {
-  /** False: it has seen enough. `line`: a record. */
+  /** Processes one record. Returns false once it has seen enough. */
   take(line: string): boolean;
   result(): TriedMails;
 }
@@ -81,7 +81,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
   const schema = schemaOfRuleSet(draft);
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
-  /** By mail and recipient: of a mail that was held and released, the first decision counts. */
+  /** Keyed by message and recipient. For a message released from quarantine, the first decision counts. */
   const changed = new Map<string, ChangedRecipient>();
   const unknown = new Map<string, UnknownRecipient>();
   let recipients = 0;
@@ -131,7 +131,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
       if (!known && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
       const count = record.view.recipients.length;
       recipients += count;
-      // A part that was held is decided again for its own recipients.
+      // A quarantined part is decided again for its own recipients only.
       mails.set(record.spoolId, [record.atMs, Math.max(count, known?.[1] ?? 0)]);
       if (!record.view.isPortalCopy) compare(record);
       return true;
@@ -145,7 +145,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
   };
 }
 
-/** About the one recipient of the view. While a mail is on its way, a directory is asked first. */
+/** Decides for the view's only recipient. Throws if the pipeline would have looked up a directory first. */
 function decided({ compiled }: Book, view: DecisionView): RecipientPlan {
   const [plan] = decide(() => compiled, view);
   const [recipient] = view.recipients;
@@ -154,7 +154,7 @@ function decided({ compiled }: Book, view: DecisionView): RecipientPlan {
   return plan!;
 }
 
-/** With the commands that this book knows. */
+/** The view with the subject commands that this rule set defines. */
 function viewFor({ commands }: Book, view: DecisionView): DecisionView {
   return { ...view, mail: { ...view.mail, commands: commandsGiven(view.wordsGiven, commands) } };
 }

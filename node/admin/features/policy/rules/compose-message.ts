@@ -1,7 +1,4 @@
-/**
- * A mail with the properties that an operator states, as a mail program would write it: what rules ask about is read from it
- * like from any other.
- */
+/** Composes a message with the properties that an operator specifies, so that the rules can read it like any other. */
 
 import { lookup } from 'mrmime';
 import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
@@ -9,7 +6,7 @@ import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.t
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import type { DryRunMail } from './policy-types.ts';
 
-/** An entity that can be made as large as wanted: more octets go between its halves, into its first file if it has one. */
+/** An entity that can be padded to any size. Filler goes between the two halves, inside the first attachment if there is one. */
 interface Entity {
   readonly before: string;
   readonly after: string;
@@ -24,7 +21,7 @@ export function composeMessage(mail: DryRunMail, hostname: string): Octets {
 
 function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname: string): string {
   const usual = [
-    // A mail without a sender is the report of a mail server.
+    // A message with a null sender is a bounce.
     { name: 'From', value: sender === '' ? `MAILER-DAEMON@${hostname}` : sender },
     { name: 'To', value: recipients.join(', ') },
     { name: 'Subject', value: subject },
@@ -43,7 +40,7 @@ const TEXT: Entity = {
   after: '\r\n',
 };
 const EMPTY_ENVELOPE = 'MIAGCSqGSIb3DQEHA6CAMIACAQAxAjAAMIAGCSqGSIb3DQEHATAAgAEAAAAAAAAAAAAA';
-/** Nothing of its content can be seen. It is a minimal EnvelopedData, which the filler pads with zeros. */
+/** A minimal EnvelopedData with no readable content, which the filler pads with zeros. */
 const ENCRYPTED: Entity = {
   before: `${[
     'Content-Type: application/pkcs7-mime; smime-type=enveloped-data; name=smime.p7m',
@@ -89,10 +86,10 @@ function multipart(type: string, boundary: string, first: Entity, others: readon
   };
 }
 
-const LINE = `${'A'.repeat(76)}\r\n`; // Text, and base64 as well.
+const LINE = `${'A'.repeat(76)}\r\n`; // Valid both as text and as base64.
 const BLOCK = octetsOf(Buffer.from(LINE.repeat(10_000)));
 
-/** That many octets of lines; none for a size below the mail's own. */
+/** `sizeBytes` of filler lines; empty if the size is not positive. */
 function filler(sizeBytes: number): Octets {
   if (sizeBytes <= 0) return octetsOf(new Uint8Array(0));
   const blocks = Array.from({ length: Math.floor(sizeBytes / BLOCK.sizeBytes) }, () => BLOCK);

@@ -1,23 +1,23 @@
 /**
- * What would leave for one recipient: how each copy is protected, with which keys, and the header that everybody on its way can
- * read. Made by the stages of the mail line, up to where keys are used.
+ * Describes the copies that would be sent for one recipient: their protection, their keys and their unencrypted header.
+ * Runs the pipeline's own stages, up to the point where keys are used.
  */
 
-import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
-import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import type { TriedCopy, TriedKey } from './policy-types.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { describeCopy } from './result-text.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
+import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { parseHeader, type Header } from '#domain/formats/mime/header.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { type CallMain, type FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type ClassifiedMail, type PlannedMail, type Version } from '#domain/mail/stages.ts';
+import { type Copy, type RecipientPlan } from '#domain/policy/plan.ts';
+import { type RuleSet } from '#domain/policy/rule-set.ts';
+import { type TriedCopy, type TriedKey } from './policy-types.ts';
 
 export interface TriedDeps {
   readonly mail: ClassifiedMail;
@@ -59,7 +59,7 @@ function recipientKey(address: string, { protection }: Copy, facts: FactsRespons
   return null;
 }
 
-/** Null also of one that would be made. */
+/** Also null for a key that would have to be created. */
 async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): Promise<TriedKey | null> {
   const { sign: method, signAs } = protection;
   const { author: address } = mail.facts;
@@ -69,7 +69,7 @@ async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): P
   return keys.openpgp && openPgpKey(address, keys.openpgp.fingerprint);
 }
 
-/** Null where it is written when the mail leaves: that of a mail with a PDF, and the status of one that is opened. */
+/** Null if the header is written only at send time: for PDF and webmail, and for the status of a decrypted message. */
 async function headerOutside(
   copy: Copy,
   { recipient }: RecipientPlan,

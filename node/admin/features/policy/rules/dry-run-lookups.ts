@@ -1,6 +1,4 @@
-/**
- * What a dry run is answered. It asks for keys exactly as the mail line does; it never makes any.
- */
+/** Serves the lookups of a dry run. Keys are looked up exactly as in the pipeline, but never created. */
 
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -28,7 +26,7 @@ export function dryRunLookups(
     areKept: async () => false,
     provision: async () => {},
     pdfPassword: neverMade,
-    takeBack: async () => true, // A trial takes nothing back.
+    takeBack: async () => true, // A dry run recalls nothing.
     mailbox: async () => {
       throw new Error('the dry run fills no mailbox');
     },
@@ -43,7 +41,7 @@ export function dryRunLookups(
   });
 }
 
-/** The search for keys as the dry run has it: it says who would be asked, and asks nobody. */
+/** A key search that names the sources it would query, without querying them. */
 export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): HandlerPorts['search'] {
   return {
     sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),

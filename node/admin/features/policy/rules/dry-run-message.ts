@@ -1,51 +1,49 @@
 /**
- * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/classify/gather-facts.ts).
+ * The dry run of one message: builds it as `receive` would have spooled it, and runs the deciding stages
+ * (node/mail/protect/pipeline/classify/gather-facts.ts).
  */
 
-import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { HEADER_BYTES_MAX, firstValue, parseHeader, type Header } from '#domain/formats/mime/header.ts';
+import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { addressesIn } from '#domain/mail/author-claim.ts';
-import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
-import { directionOf } from '#domain/policy/facts.ts';
-import type { CheckResults } from '#domain/policy/mail-authentication.ts';
-import { effectiveFacts } from '#domain/policy/plan-commands.ts';
-import { wantsKeys } from '#domain/policy/plan-keys.ts';
-import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
-import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
-import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { composeMessage } from './compose-message.ts';
+import { describePlan } from './result-text.ts';
+import { directionOf } from '#domain/policy/facts.ts';
+import { dryRunCopies } from './dry-run-copies.ts';
+import { dryRunRuleSets, type CandidateRuleSet } from './dry-run-rule-sets.ts';
+import { effectiveFacts } from '#domain/policy/plan-commands.ts';
+import { explainRules, type EvaluatedRule } from '#domain/policy/explain.ts';
+import { formatReason, reason, type Reason } from '#domain/policy/reasons.ts';
+import { joinOctets, octetsOf, type Octets } from '#domain/formats/mime/octets.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
-import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
-import { composeMessage } from './compose-message.ts';
-import { dryRunCopies } from './dry-run-copies.ts';
-import { type CandidateRuleSet, dryRunRuleSets } from './dry-run-rule-sets.ts';
-import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
-import { describePlan } from './result-text.ts';
+import { type CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type CheckResults } from '#domain/policy/mail-authentication.ts';
+import { type ClassifiedMail, type ReceivedMail } from '#domain/mail/stages.ts';
+import { type CompiledRuleSet } from '#domain/policy/compile.ts';
+import { type DryRunDecision, type DryRunFile, type DryRunMail } from './policy-types.ts';
+import { type SessionFacts, type SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { wantsKeys } from '#domain/policy/plan-keys.ts';
+import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
 
-/**
- * A message file that an operator gives (.eml): its octets as a mail program would send them, and the envelope that its header
- * tells where the operator says nothing.
- */
+/** An uploaded .eml file: its bytes as a mail client would send them, and the default envelope derived from its header. */
 interface ReadFile {
   readonly octets: Octets;
-  /** Null: a report, without a sender. */
+  /** Null for the null sender. */
   readonly sender: string | null;
   readonly recipients: readonly string[];
 }
 
-/** What Outlook's own files begin with (MS-CFB §2.2). */
+/** The signature of Outlook .msg files (MS-CFB §2.2). */
 const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 
 const UTF8_MARK = Buffer.from('efbbbf', 'hex');
 
-/** A text is what is wrong with it, for the operator. */
+/** Returns an error text if the file is not usable. */
 export function readMessageFile(given: Uint8Array): ReadFile | string {
-  // An editor may have put the mark of UTF-8 in front.
+  // An editor may have added a BOM.
   const file = UTF8_MARK.equals(given.subarray(0, UTF8_MARK.length))
     ? given.subarray(UTF8_MARK.length)
     : given;
@@ -63,7 +61,7 @@ export function readMessageFile(given: Uint8Array): ReadFile | string {
   return { octets: octetsOf(bytes), sender: senderIn(header), recipients };
 }
 
-/** The envelope's sender, where a mail server has written it down (RFC 5321 §4.4), else who wrote the mail. */
+/** The envelope sender from Return-Path (RFC 5321 §4.4), or else the author. */
 function senderIn(header: Header): string | null {
   if (firstValue(header, 'return-path')?.trim() === '<>') return null;
   return addressesIn(header, ['return-path'])[0] ?? addressesIn(header, ['from'])[0] ?? null;
@@ -77,23 +75,23 @@ export interface Trial {
 }
 
 export type DryRunResult =
-  /** It is no mail, or not all of its envelope is known. */
+  /** The file is not a message, or its envelope is incomplete. */
   | { readonly kind: 'refused'; readonly reason: string }
-  /** Its structure is beyond the limits: nobody's rule is asked. */
+  /** Its structure exceeds the limits, so no rule is evaluated. */
   | { readonly kind: 'held'; readonly reason: string; readonly recipients: readonly string[] }
   | {
       readonly kind: 'decided';
-      /** Who would sign, or send keys. */
+      /** The user whose keys would sign or be attached. */
       readonly author: string | null;
       readonly recipients: readonly {
-        /** Whose rules decided. */
+        /** The organisation whose rules applied. */
         readonly organisation: string | undefined;
         readonly signs: boolean;
         readonly decision: DryRunDecision;
       }[];
     };
 
-/** `ask` must answer without making or recording anything. */
+/** `ask` must not create or record anything. */
 export async function dryRunMessage(
   { mail, tried, hostname, atMs }: Trial,
   callMain: CallMain,
@@ -127,7 +125,7 @@ export async function dryRunMessage(
       rule: plan.rule,
       actions: actionCodes.map(formatReason),
       actionCodes,
-      // What is not ours to pass on is asked of no rule.
+      // No rules are evaluated for relay attempts.
       reasons:
         direction === 'relay'
           ? []
@@ -153,7 +151,7 @@ const askedRule = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reason
   when,
 });
 
-/** With a key of theirs the mail would be decided otherwise. */
+/** Notes that a key lookup would come first, and could change the decision. */
 const lookedFor = (sources: readonly string[]): Reason[] =>
   sources.length === 0 ? [] : [reason('step.keyLookupFirst', { sources })];
 
@@ -177,7 +175,7 @@ function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | strin
   return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: wanted };
 }
 
-/** With the fields that `receive` puts in front. */
+/** Prepends the header fields that `receive` adds. */
 function asSpooled(
   { octets: bytes, sender, recipients }: Arrived,
   { zone, listener, tls, device }: DryRunMail | DryRunFile,

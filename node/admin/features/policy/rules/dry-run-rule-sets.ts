@@ -1,10 +1,10 @@
-/** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
+/** The rule sets of a dry run: the published ones, with the candidate substituted for its owner's. */
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface CandidateRuleSet {
-  /** The organisation whose book it is; null: the common one. */
+  /** The organisation that owns it; null for the shared rule set. */
   readonly owner: string | null;
   readonly book: RuleSet;
 }

@@ -1,4 +1,4 @@
-/** The thread of one dry run: it reads a mail of anybody, and can be ended. */
+/** The worker thread for one dry run. It parses untrusted input and can be terminated. */
 import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
 import { dryRunMessage, type Trial } from './dry-run-message.ts';
 

@@ -1,4 +1,4 @@
-/** Dry runs, each in a thread of its own that ends with it: whatever a mail does to its parser, the admin server goes on. */
+/** Runs each dry run in its own short-lived thread, so that a message that crashes the parser cannot affect the admin server. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';
@@ -7,11 +7,11 @@ import type { DryRunResult, Trial } from './dry-run-message.ts';
 import type { CandidateRuleSet } from './dry-run-rule-sets.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
 
-const MEMORY_MB = 256; // Facts of a mail of 100 MB; its octets are not counted.
-const TIMEOUT_MS = 20_000; // Longer than any mail takes; an operator waits for it.
+const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
+const TIMEOUT_MS = 20_000; // Longer than any message takes; an operator is waiting.
 
 export interface DryRuns {
-  /** Rejects with `AdminRefusal` when the mail cannot be tried. */
+  /** Rejects with `AdminRefusal` if the message cannot be tested. */
   run(
     mail: DryRunMail | DryRunFile,
     tried: CandidateRuleSet,
@@ -19,7 +19,7 @@ export interface DryRuns {
   stop(): Promise<void>;
 }
 
-/** `answer` tells facts, and must neither make nor record anything. */
+/** `onLookup` supplies facts, and must not create or record anything. */
 export function dryRuns(
   answer: PoolOptions<Trial>['answer'],
   hostname: string,
@@ -27,7 +27,7 @@ export function dryRuns(
 ): DryRuns {
   const pool = workerPool<Trial, DryRunResult>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
-    workers: 0, // None waits for work.
+    workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,

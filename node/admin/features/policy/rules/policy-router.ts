@@ -1,4 +1,4 @@
-/** Procedures about the rule book: read, draft, publish, and the dry run that sends nothing. */
+/** Procedures for the rule set: read, draft, publish and dry run. */
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
@@ -25,14 +25,14 @@ import {
 import { readRuleSource, ruleSourceOf } from './rule-source.ts';
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
-const RECIPIENTS_MAX = 50; // A dry run is looked at by a person.
-const TIME_MS_MAX = Date.UTC(2200, 0); // Later is a slip of the finger.
+const RECIPIENTS_MAX = 50; // Someone has to read the result.
+const TIME_MS_MAX = Date.UTC(2200, 0); // Anything later is a typo.
 
-/** Whose rule book; left out: the common one, or that of the operator's own organisation. */
+/** The rule set's owner. Defaults to the shared rule set, or to the operator's own organisation. */
 const organisation = organisationName.optional();
 const version = z.number().int().nonnegative();
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // As base64 it fits into a request.
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // Fits in a request as base64.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 
 const address = line(320);
@@ -62,7 +62,7 @@ const dryRunFile = z.strictObject({
   tls: z.boolean().default(false),
   device: line(40).min(1).optional(),
   receivedAtMs: z.number().int().nonnegative().optional(),
-  /** Of the envelope; left out, the mail tells them. */
+  /** The envelope. If omitted, it is derived from the message. */
   sender: address.default(''),
   recipients: z.array(address.min(3)).max(RECIPIENTS_MAX).default([]),
   base64: z.base64().max(FILE_BASE64_MAX, 'the file is larger than 10 MB'),
@@ -70,11 +70,11 @@ const dryRunFile = z.strictObject({
 
 interface ReadableBook {
   readonly source: string;
-  /** Rules that can never hold as they are written. */
+  /** Rules that can never match as written. */
   readonly problems: readonly RuleSetProblem[];
   readonly gaps: readonly CoverageGap[];
 }
-/** A large book takes long enough to be read once only, for the same directory of people. */
+/** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
 const readBooks = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
 
 function readable(book: RuleSet, names: DirectoryNames): ReadableBook {
@@ -120,12 +120,12 @@ export const policyRouter = router({
       };
     }),
 
-  /** YAML as an operator wrote it → the book, or what is wrong with the line of each problem. */
+  /** Parses YAML into a rule set, or returns the problems with their line numbers. */
   checkSource: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ source: z.string().max(SOURCE_CHARS_MAX) }))
     .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.services.directory.names())),
 
-  /** A book from the structured editor, perhaps unfinished → its YAML, and what is wrong with it. */
+  /** Converts a possibly incomplete rule set from the structured editor to YAML, and returns its problems. */
   sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
     .mutation(async ({ ctx, input }) => {
@@ -151,7 +151,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation, version, reason }))
     .mutation(forwardTo((services) => services.policy.publish)),
 
-  /** The draft comes into force by itself at `fromMs`; null calls that off. */
+  /** Schedules the draft for publication at `fromMs`; null cancels the schedule. */
   schedule: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(
       z.strictObject({
@@ -163,7 +163,7 @@ export const policyRouter = router({
     )
     .mutation(forwardTo((services) => services.policy.schedule)),
 
-  /** What `undo` would put into force; null: nothing. */
+  /** The rule set that `undo` would restore, or null. */
   before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ organisation }))
     .query(async ({ ctx, input }) => {
@@ -179,7 +179,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation, mail: dryRunMail, book }))
     .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
-  /** The same for a message file. */
+  /** Like `explain`, for a message file. */
   explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, file: dryRunFile, book }))
     .mutation(({ ctx, input: { file, ...chosen } }) => {

@@ -1,4 +1,4 @@
-/** The rule book of the admin server: state, draft, publication, dry run */
+/** The rule set in the admin server: state, draft, publication and dry run. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';
@@ -36,7 +36,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   const { policy } = deps.models;
   const known = (organisation: string | undefined): string | null =>
     organisation === undefined ? null : knownOrganisation(deps.models, organisation);
-  /** The stream of the book, if nobody has changed it since `version`. */
+  /** Returns the rule set's stream. Throws if it has changed since `version`. */
   const unchanged = (organisation: string | undefined, version: number): string => {
     const owner = known(organisation);
     if (version !== policy.of(owner).version) {
@@ -54,7 +54,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   ): Promise<void> => {
     const stream = unchanged(organisation, version);
     const saved = policy.of(known(organisation));
-    // A draft that is saved while the approval is looked up is not the approved one.
+    // Pin the draft: one saved while the approval is being looked up is not the approved one.
     const exact = { ...command, seen: saved.draft?.savedAtMs };
     const run = () => perform(deps, ruleSetDecider, stream, exact, by);
     const about = consentAbout(command, saved);
@@ -92,11 +92,11 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     async publish({ organisation, version }: Whose & { version: number }, by: Actor) {
       await putIntoForce({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
     },
-    /** `fromMs` null calls it off. */
+    /** A null `fromMs` cancels the schedule. */
     async schedule({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) {
       await putIntoForce(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
     },
-    /** What was in force before the published rules; null: nothing. */
+    /** The previously published rule set, or null. */
     async before({ organisation }: Whose): Promise<RuleSet | null> {
       const { before } = policy.of(known(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
@@ -104,7 +104,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     async undo(request: Whose & { version: number }, by: Actor) {
       await putIntoForce(request, { type: 'UndoRuleBook', at: by.atMs }, by);
     },
-    /** Tells what the mail line would decide; nothing is sent, kept or learnt. */
+    /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
     explain: (request: ExplainRequest) => explain(deps, dryRuns, known(request.organisation), request),
   };
 }
@@ -151,12 +151,12 @@ async function explain(
     }));
   }
   const { author } = end;
-  // What another organisation would do with the mail is nobody else's business.
+  // How another organisation would handle the message is confidential.
   if (isScoped && end.recipients.some((item) => item.organisation !== owner))
     throw new AdminRefusal('unknown', "Your organisation's rules do not apply to this message.");
   return end.recipients.map(({ signs, decision }) => {
     if (!signs || author === null || people.mayHaveSeat(author)) return decision;
-    // As the mail line finds it out when it looks for keys to sign with.
+    // The pipeline would discover this when it looks for signing keys.
     const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });
     const result = describePlan({
       end: { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' },
@@ -169,8 +169,8 @@ async function explain(
 type Deps = Pick<ServiceDeps, 'ledger' | 'models'> & { readonly nowMs: () => number };
 
 /**
- * Puts drafts into force at the time that was chosen for them. Every gateway looks; the first one records it.
- * A draft whose time passed while no change was possible is published as soon as one is.
+ * Publishes scheduled drafts that are due. Every gateway polls, and the first one records it. A draft that fell due
+ * while the event log was not writable is published as soon as it is.
  */
 export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void> {
   for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
@@ -182,7 +182,7 @@ export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void>
   }
 }
 
-/** The rules that were published at one position of the log. */
+/** The rule set that was published at a position in the event log. */
 export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleSet> {
   const [event] = await ledger.read(BigInt(position), 1);
   const isRules = event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);

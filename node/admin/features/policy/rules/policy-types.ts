@@ -1,4 +1,4 @@
-/** The rule book for the admin server: draft, publication, dry run. */
+/** The rule set in the admin API: draft, publication and dry run. */
 
 import type { EvaluatedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
@@ -7,7 +7,7 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleBookState {
-  /** The organisation has no rules of its own: what is published is the common book. */
+  /** Set if the organisation has no rules of its own, so that `published` is the shared rule set. */
   readonly isCommon?: boolean;
   readonly published: {
     readonly book: RuleSet;
@@ -20,37 +20,37 @@ export interface RuleBookState {
     readonly book: RuleSet;
     readonly savedAtMs: number;
     readonly by: string;
-    /** When it comes into force by itself, and who chose that. */
+    /** When the draft will be published automatically, and who scheduled that. */
     readonly schedule?: { readonly fromMs: number; readonly by: string; readonly reason: string } | null;
   } | null;
-  /** Other rules were in force before the published ones. */
+  /** Whether there is a previously published rule set to return to. */
   readonly canUndo: boolean;
-  /** Version of the rule book's stream: a command names the one it was made for, and is refused when it has changed. */
+  /** The version of the rule set's stream. A command must name it, and is rejected if it has changed. */
   readonly version: number;
 }
 
-/** How a tried mail comes in. */
+/** How the test message arrives. */
 interface DryRunWay {
   readonly zone: 'inside' | 'outside';
   readonly listener: string;
-  /** Over TLS. */
+  /** Whether the connection uses TLS. */
   readonly tls: boolean;
-  /** The device that brings it and proves itself; absent: none. */
+  /** The authenticated device that submits it, if any. */
   readonly device?: string | undefined;
-  /** Absent: now. */
+  /** Defaults to now. */
   readonly receivedAtMs?: number | undefined;
 }
 
-/** What an operator states of a mail; one with these properties is composed. */
+/** The properties from which a test message is composed. */
 export interface DryRunMail extends DryRunWay {
-  /** Empty: the report of a mail server. */
+  /** Empty for the null sender. */
   readonly sender: string;
   readonly recipients: readonly string[];
   readonly subject: string;
   readonly sizeBytes: number;
   readonly encrypted: boolean;
   readonly signed: boolean;
-  /** A meeting request. */
+  /** Whether it is a meeting request. */
   readonly calendar: boolean;
   readonly headers: readonly { name: string; value: string }[];
   readonly attachments: readonly { name: string; type: string }[];
@@ -59,14 +59,14 @@ export interface DryRunMail extends DryRunWay {
 /** A message file (.eml). */
 export interface DryRunFile extends DryRunWay {
   readonly bytes: Uint8Array;
-  /** Of the envelope; empty: as the header tells it. */
+  /** The envelope sender. If empty, it is taken from the header. */
   readonly sender: string;
   readonly recipients: readonly string[];
 }
 
 export interface TriedKey {
   readonly method: SignMethod;
-  /** Who it belongs to. */
+  /** The key's owner. */
   readonly name: string;
   /** Empty for OpenPGP. */
   readonly issuer: string;
@@ -75,11 +75,11 @@ export interface TriedKey {
 
 export interface TriedCopy extends PlanResult {
   readonly deliverTo: string;
-  /** Null: none, or a PDF's password. */
+  /** Null if unencrypted, or encrypted with a PDF password. */
   readonly encryptsWith: TriedKey | null;
-  /** Null: none, or one that would be made. */
+  /** Null if unsigned, or if the key would have to be created. */
   readonly signsWith: TriedKey | null;
-  /** What everybody on its way can read; null: it is written when the mail leaves. */
+  /** The unencrypted header; null if it is written only at send time. */
   readonly header: readonly { readonly name: string; readonly value: string }[] | null;
 }
 
@@ -92,19 +92,19 @@ export interface DryRunDecision extends PlanResult {
   readonly actions: readonly string[];
   /** The same steps as codes. */
   readonly actionCodes?: readonly Reason[];
-  /** Each rule that was asked, in order, and the reason for its answer. */
+  /** Each evaluated rule, in order, with the reason for its result. */
   readonly reasons: readonly {
     readonly rule: string;
     readonly matched: boolean;
     readonly why: string;
-    /** Each of its conditions, with the value that it saw. */
+    /** Each of its conditions, with the value that was tested. */
     readonly when: EvaluatedCondition;
   }[];
-  /** What would leave, one for each pass of the rule. */
+  /** The copies that would be sent, one for each pass of the rule. */
   readonly copies: readonly TriedCopy[];
 }
 
-/** Whose rule book; absent: the common one, which decides for all who have none of their own. */
+/** The rule set's owner. If absent, the shared rule set, which applies to organisations without their own. */
 export interface Whose {
   readonly organisation?: string | undefined;
 }

@@ -1,37 +1,35 @@
-/**
- * The rule book as text: YAML that a person can read and write, with the line of whatever is wrong in it.
- */
+/** Converts the rule set to and from YAML, with a line number for each problem. */
 import { stringify } from 'yaml';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
-const PROBLEMS_MAX = 100; // Nobody mends more at once.
+const PROBLEMS_MAX = 100; // Nobody fixes more at once.
 const LINE_CHARS = 110;
 
 export interface SourceProblem {
   /** 1-based. */
   readonly line: number;
-  /** Path into the book, empty when the text itself is broken. */
+  /** The path within the rule set; empty for a syntax error. */
   readonly path: string;
   readonly message: string;
 }
 
 export type RuleSource = {
-  /** Conditions that can never hold; the book may be saved with them. */
+  /** Warnings about conditions that can never match. They do not prevent saving. */
   readonly doubts: readonly SourceProblem[];
 } & (
   | { readonly book: RuleSet; readonly problems: readonly [] }
   | { readonly book: null; readonly problems: readonly SourceProblem[] }
 );
 
-/** Of a finished book, or of one that is being written. */
+/** Also accepts an incomplete rule set. */
 export function ruleSourceOf(book: RuleSet | Readonly<Record<string, unknown>>): string {
   return stringify(book, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
 }
 
-/** `names`: of the directory of people; a condition that nobody in it meets is a doubt. */
+/** `names` comes from the user directory. A condition that no user matches produces a warning. */
 export function readRuleSource(source: string, names: DirectoryNames): RuleSource {
   const yaml = readYaml(source);
   if ('problems' in yaml) {

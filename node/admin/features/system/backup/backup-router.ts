@@ -1,11 +1,11 @@
-/** Procedures about backups, and the support bundle. */
+/** Procedures for backups and the support bundle. */
 import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 
-const KEYS_MAX = 5; // One for each safe.
+const KEYS_MAX = 5; // One per safe.
 const KEEP_DAYS_MAX = 3660;
 
 const target = z.discriminatedUnion('kind', [

@@ -1,4 +1,4 @@
-/** Makes this gateway's backups, one at a time: when the plan says so, and when an operator asks. Records each in the log. */
+/** Runs this gateway's backups one at a time, on schedule or on request, and records each in the event log. */
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { placeOf } from '#domain/admin/backup/backup-plan.ts';
@@ -17,7 +17,7 @@ import { backupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
 
-const SECOND_MS = 1000; // Names have no finer time.
+const SECOND_MS = 1000; // The time resolution of backup names.
 
 type Deps = ServiceDeps & { readonly nowMs: () => number };
 
@@ -29,7 +29,7 @@ class Runner {
   progress: BackupProgress | null = null;
   readonly #deps: Deps;
   readonly #stopping = new AbortController();
-  /** Ends that the log has not taken yet, by name. */
+  /** Results not yet recorded in the event log, by backup name. */
   readonly #ends = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
   #looking: Promise<void> = Promise.resolve();
@@ -38,7 +38,7 @@ class Runner {
     this.#deps = deps;
   }
 
-  /** Whether something is due, now. */
+  /** Starts a backup if one is due. */
   look(): void {
     this.#looking = this.#looking
       .then(() => this.#doWhatIsDue())

@@ -1,4 +1,4 @@
-/** Backups for the admin server: the plan and the last ones from the read models, new ones by the runner. */
+/** Backups for the admin server. The plan and history come from the read models; new backups go through the runner. */
 import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import {
@@ -28,7 +28,7 @@ import type { BackupPlanChange, BackupPlanRow, BackupState } from './backup-type
 import { openTargetStore } from './make-backup.ts';
 import { supportBundle } from './support-bundle.ts';
 
-const LIST_MS = 30_000; // An operator waits for it.
+const LIST_MS = 30_000; // An operator is waiting.
 
 interface Deps extends ServiceDeps {
   readonly backups: BackupRunner;
@@ -56,19 +56,19 @@ export function backupService(deps: Deps, status: () => Promise<GatewayStatus>) 
         runs,
       };
     },
-    /** Asks the target. */
+    /** Lists the backups at the destination. */
     async stored(): Promise<readonly StoredBackup[]> {
       const { planned } = models.backups;
       return planned ? listOf(deps, planned.plan.target).catch(refuse) : [];
     },
-    /** Refused when the target cannot be listed. A new key needs the consent that an export of a private key needs. */
+    /** Fails if the destination cannot be listed. A new key needs the same approval as a private key export. */
     async set(change: BackupPlanChange, by: Actor) {
       await setPlan(deps, change, by).catch(refuse);
       runner.look();
     },
-    /** Answers when the beginning is recorded; `state` tells the rest. */
+    /** Resolves once the start is recorded; poll `state` for the result. */
     start: (by: Actor): Promise<{ readonly name: string }> => runner.start(by),
-    /** A ZIP file without secrets and without people's names or addresses. */
+    /** A ZIP file without secrets or users' names and addresses. */
     supportBundle: async (): Promise<{ fileName: string; mediaType: string; base64: string }> =>
       supportBundle(deps, await status(), deps.nowMs()).catch(refuse),
   };
@@ -81,7 +81,7 @@ async function listOf(deps: Deps, target: BackupTarget): Promise<StoredBackup[]>
 async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise<void> {
   const keys = [...new Set(change.keys)].sort();
   for (const key of keys) {
-    // Not quoted: it may be the private one.
+    // Do not quote the key in the error: it may be the private one.
     if (!(await isAgePublicKey(key))) {
       throw new AdminRefusal(
         'malformed',
@@ -92,19 +92,19 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
   await awaitReadModels(deps);
   const known = deps.models.backups.planned?.plan;
   const target = await targetOf(deps, change.target, known?.target);
-  // A schedule can be ended while the target is away.
+  // Check only a changed destination, so that the schedule can be stopped while it is unreachable.
   if (target !== known?.target) await listOf(deps, target);
   const { everyHours, atHourUtc, keepDays } = change;
   const plan = { keys, target, everyHours, atHourUtc, keepDays };
   const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
   const record = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
-  // Who has the private key of a new public key gets every private key of the gateway.
+  // The holder of a new backup key gains access to every private key on the gateway.
   const about = { backupKeys: keys.join(', '), backupPlace: placeOf(target) };
   if (keys.every((key) => known?.keys.includes(key))) await record();
   else await withApproval(deps, { act: 'export-private-key', about }, by, record);
 }
 
-/** `known` itself where nothing changes. */
+/** Returns `known` itself if nothing changes. */
 async function targetOf(
   deps: Deps,
   given: BackupPlanChange['target'],

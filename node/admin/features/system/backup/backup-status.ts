@@ -1,9 +1,9 @@
-/** How this gateway stands with its backups, by the log. */
+/** This gateway's backup status, derived from the event log. */
 import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 
-/** A backup from further ahead was made while the clock was wrong, and must not stand for all that are due until then. */
+/** A backup dated further ahead was made with a wrong clock, and must not suppress the ones due until then. */
 const AHEAD_MS_MAX = 3_600_000;
 
 export function backupStatus(

@@ -1,4 +1,4 @@
-/** What the admin server may do about backups; shapes and errors as in `admin-request.ts`. */
+/** Backups in the admin API. */
 import type { NamedRun } from '#projections/backups.ts';
 
 interface FolderTarget {
@@ -11,7 +11,7 @@ interface S3Target {
   readonly url: string;
   readonly region: string;
   readonly accessKeyId: string;
-  /** PEM; whom its certificate must be from. Absent or empty: the built-in authorities. */
+  /** The CAs to trust for the server's certificate, in PEM format. If absent or empty, the built-in CAs are used. */
   readonly trust?: string | undefined;
 }
 
@@ -24,31 +24,31 @@ export interface BackupPlanRow {
 }
 
 export interface BackupPlanChange extends Omit<BackupPlanRow, 'target'> {
-  /** Without `secretKey` the known one stays, for the same server and access key. */
+  /** If `secretKey` is omitted, the stored one is kept, provided that the server and access key are unchanged. */
   readonly target: FolderTarget | (S3Target & { readonly secretKey?: string | undefined });
 }
 
 export interface BackupProgress {
   readonly name: string;
   readonly step: 'storing' | 'testing';
-  /** Of this step. */
+  /** Bytes processed in this step. */
   readonly doneBytes: number;
-  /** Known when it is stored. */
+  /** Null until the backup is stored. */
   readonly sizeBytes: number | null;
 }
 
 export interface BackupState {
-  /** The one that answers; what follows is about it, but for `plan` and `runs`. */
+  /** The responding gateway. All other fields except `plan` and `runs` refer to it. */
   readonly gateway: string;
-  /** The fingerprint that its backups are signed by; null at a past moment. */
+  /** Fingerprint of the key that signs its backups; null in a past view. */
   readonly signer: string | null;
   readonly plan: BackupPlanRow | null;
   readonly running: BackupProgress | null;
   readonly nextAtMs: number | null;
   readonly lastTested: NamedRun | null;
-  /** The newest one that has ended, if it failed. */
+  /** The most recent finished backup, if it failed. */
   readonly failed: NamedRun | null;
   readonly isOld: boolean;
-  /** Of all gateways, newest first. */
+  /** The backups of all gateways, newest first. */
   readonly runs: readonly NamedRun[];
 }

@@ -1,4 +1,4 @@
-/** One backup from its first octet to its end: stored, fetched back and tested; only then are old ones removed. */
+/** Makes one backup: stores it, reads it back and tests it. Only then are old backups removed. */
 import type { BackupPlan, BackupTarget } from '#domain/admin/backup/backup-plan.ts';
 import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
@@ -10,12 +10,12 @@ import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupProgress } from './backup-types.ts';
 
-const PROBLEM_CHARS_MAX = 500; // It stands in an event.
+const PROBLEM_CHARS_MAX = 500; // It is stored in an event.
 
 export interface StartedBackup {
   readonly plan: BackupPlan;
   readonly name: string;
-  /** The id of this gateway. */
+  /** This gateway's ID. */
   readonly node: string;
   readonly madeAtMs: number;
   readonly signal: AbortSignal;
@@ -55,16 +55,19 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
   }
 }
 
-/** Removes this gateway's old backups after a new one has passed its test. The last ones that have passed theirs stay. */
+/** A backup that has just passed its test. */
 interface NewBackup {
   readonly name: string;
-  /** The id of this gateway. */
+  /** This gateway's ID. */
   readonly node: string;
   readonly madeAtMs: number;
   readonly keepDays: number;
 }
 
-/** Never rejects: a store may forbid it on purpose, and the new backup is good all the same. */
+/**
+ * Removes this gateway's expired backups, but keeps the latest ones that passed their test. Never rejects: the store
+ * may forbid deletion on purpose, and the new backup is valid regardless.
+ */
 export async function removeExpired(
   { ledger, log }: Pick<ServiceDeps, 'ledger' | 'log'>,
   store: BackupStore,
@@ -72,8 +75,8 @@ export async function removeExpired(
 ): Promise<void> {
   try {
     const own = (await store.list()).filter(({ node }) => node === made.node);
-    const tested = new Set([made.name]); // Its end is not recorded yet.
-    // From the log: after a long row of failures the read models have forgotten the good ones before it.
+    const tested = new Set([made.name]); // Its result is not recorded yet.
+    // Read the event log: after a long run of failures, the read models no longer have the earlier good backups.
     for (const { name } of own) {
       if (tested.size === KEPT_MIN) break;
       if (hasPassed(foldStream(backupDecider, await ledger.readStream(backupStream(name))))) tested.add(name);
@@ -89,7 +92,7 @@ export async function removeExpired(
   }
 }
 
-/** The store that a plan names; its secret is opened by `keys` for this one use. */
+/** Opens a plan's store. `keys` decrypts its secret for this one use. */
 export async function openTargetStore(
   { keys, settings }: Pick<ServiceDeps, 'keys' | 'settings'>,
   target: BackupTarget,

@@ -1,9 +1,9 @@
 /**
- * What somebody needs who helps with a fault, as a ZIP file that may leave the company: versions, status, settings, and the
+ * Builds a ZIP file for troubleshooting that is safe to send outside the company: versions, status, settings and the
  * kinds of the newest events.
  *
- * Numbers and switches go in. A text goes in only from a field that is listed here: a new field is left out until
- * somebody has looked at it.
+ * Numbers and booleans are always included. Strings are included only from the fields listed here, so a new field is
+ * redacted until someone has reviewed it.
  */
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
@@ -12,10 +12,10 @@ import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
-const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
+const EVENTS_MAX = 1000n; // A few days of activity; about 150 kB.
 const LEFT_OUT = '(left out)';
 
-/** Words of fixed lists, and names and addresses of machines. `[]` stands for each item of a list. */
+/** Enum values, and host names and addresses. `[]` stands for each item of a list. */
 const STATUS_TEXTS = `node hostname version hsm processes[].name processes[].state log.mode log.head log.headHash log.damagedAt
   listeners[].name listeners[].address listeners[].zone cluster.condition cluster.members[].name cluster.members[].role
   directories[].code authorities[].code limits[].from`;
@@ -37,7 +37,7 @@ It holds no key, no password, no mail, and no name or address of a person. Texts
 It does hold names and network addresses of your machines. Log messages are not in it.
 `;
 
-/** `value` with every text left out that is not in one of the `fields`. */
+/** Redacts every string in `value` that is not in one of `fields`. */
 function withoutTexts(value: unknown, fields: string): unknown {
   const allowed = new Set(fields.split(/\s+/));
   const walk = (part: unknown, path: string): unknown => {
@@ -45,7 +45,7 @@ function withoutTexts(value: unknown, fields: string): unknown {
       return part === '' || (allowed.has(path) && !part.includes('@')) ? part : LEFT_OUT;
     if (Array.isArray(part)) return part.map((item) => walk(item, `${path}[]`));
     if (typeof part !== 'object' || part === null) return part;
-    // A key that is no name of a field is somebody's data.
+    // A key that does not look like a field name may be personal data.
     const named = Object.entries(part).filter(([key]) => /^[a-z][A-Za-z0-9]*$/.test(key));
     return Object.fromEntries(
       named.map(([key, inner]) => [key, walk(inner, path === '' ? key : `${path}.${key}`)]),

@@ -1,29 +1,29 @@
 /**
- * How the cluster is, in one word, as this gateway sees it (docs/operations/monitoring.md): what follows for mail and for
- * changes stands there and in the sentences of the page. Pure.
+ * Summarises the cluster's state, as this gateway sees it, in one keyword. The consequences for mail and changes are
+ * described in docs/operations/monitoring.md and in the admin UI. Pure.
  */
 import type { LogObstacle } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 
 export const CLUSTER_CONDITIONS = [
   'well',
-  /** Nobody else has joined yet. */
+  /** No other member has joined yet. */
   'alone',
-  /** A majority is left, and mail still gets a second copy. */
+  /** A majority remains, and messages still get a second copy. */
   'gateway-gone',
   'witness-gone',
-  /** Changes can be made; no other gateway is there for a second copy, so mail is accepted on one. */
+  /** Changes are possible, but no other gateway can take a second copy, so mail is accepted with one. */
   'one-copy',
-  /** The same where one copy is not enough: no mail is accepted. */
+  /** As above, but a second copy is required, so no mail is accepted. */
   'no-second-copy',
-  /** The standby does not reach its voter: mail goes on, changes wait for an operator. */
+  /** The standby cannot reach its voter. Mail flows, but changes wait for an operator. */
   'pair-apart',
   'no-majority',
-  /** The same, and nobody takes a second copy where one is demanded: no mail is accepted either. */
+  /** No quorum, and no gateway can take the required second copy, so no mail is accepted either. */
   'cut-off',
-  /** The others went on without this gateway: it neither accepts nor delivers mail. */
+  /** The cluster has continued without this gateway, which neither accepts nor delivers mail. */
   'superseded',
-  /** What else stops changes; the log says why. */
+  /** Changes are blocked for another reason, which the event log's status gives. */
   'changes-stopped',
 ] as const;
 
@@ -34,13 +34,13 @@ export interface ConditionFacts {
   readonly members: readonly {
     readonly node: string;
     readonly role: GatewayRole;
-    /** null: not reported, as for a witness on a gateway that does not vote. */
+    /** Null if unknown, as for a witness seen from a non-voting gateway. */
     readonly alive: boolean | null;
   }[];
-  /** null: nothing stands in the way of changes. */
+  /** Null if nothing blocks changes. */
   readonly obstacle: LogObstacle | null;
   readonly shadow: 'require' | 'prefer' | 'off';
-  /** A second copy is demanded, and nobody answers who could take one; or this gateway was removed. */
+  /** Whether mail is rejected because no gateway can take a required second copy, or because this gateway was removed. */
   readonly refusing: boolean;
 }
 

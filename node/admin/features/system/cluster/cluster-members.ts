@@ -1,4 +1,4 @@
-/** The members of the cluster as the admin server shows them, out of the ledger's view, the log and the engine. Pure. */
+/** Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. */
 
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -10,14 +10,14 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
 import type { ClusterGlance, ClusterMemberRow } from './cluster-types.ts';
 
-/**
- * The cluster in short, for health. The ledger's view is of now; what the members of the engine say of themselves is what
- * they said the last time: a dead one would let health wait for its timeout.
- */
 const NOTHING_KNOWN = { engine: [], room: null, engineFault: '' } as const;
-const RETRY_MS = 5_000; // The page's own rhythm.
+const RETRY_MS = 5_000; // The admin UI's poll interval.
 
-/** Rejects as the ledger's calls do; null on a gateway on its own. */
+/**
+ * Returns a function that summarises the cluster for the status page, or yields null on a standalone gateway. The
+ * ledger's view is current, but etcd's member details are cached, because a dead member would make the status wait for
+ * its timeout. Rejects with the ledger's errors.
+ */
 export function clusterSummary(
   { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
@@ -70,7 +70,7 @@ export function memberRows(facts: ClusterFacts): ClusterMemberRow[] {
   });
 }
 
-/** null on a gateway on its own. */
+/** Returns null on a standalone gateway. */
 export function conditionOf(
   { view, log }: ClusterFacts,
   members: readonly ClusterMemberRow[],

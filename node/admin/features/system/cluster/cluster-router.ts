@@ -1,4 +1,4 @@
-/** Procedures about the cluster: who belongs to it, how it is, and who may join. */
+/** Procedures for cluster membership and status. */
 import { z } from 'zod';
 import { approvedReason } from '#node/admin/features/access/approvals/second-operator.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
@@ -14,7 +14,7 @@ import {
 
 const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
 
-/** Node id or name. */
+/** A node ID or name. */
 const member = z.string().min(1).max(80);
 
 export const clusterRouter = router({
@@ -94,7 +94,7 @@ export const clusterRouter = router({
       z.strictObject({
         confirmDead: z.array(z.string().min(1).max(80)).max(100),
         cancel: z.boolean().default(false),
-        /** Where two persons have to agree. */
+        /** The approver's credentials, if four-eyes approval is required. */
         second: z
           .strictObject({
             name: z.string().trim().max(64),

@@ -1,4 +1,4 @@
-/** The cluster of the admin server: the ledger's view of it, and the steps that the ledger does. */
+/** The cluster in the admin server: the ledger's view of it, and the membership changes that the ledger performs. */
 
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
@@ -22,11 +22,11 @@ import { departures } from './departures.ts';
 import { replacements } from './replacements.ts';
 import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from './uncopied-messages.ts';
 
-/** When the voters change, the log is opened anew: whoever wants a token at that moment waits, instead of asking again. */
+/** The event log is reopened when the voters change. A token request at that moment waits instead of failing. */
 const TOKEN_TIMEOUT_MS = 15_000;
 const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
 
-/** Words of ClusterError → words of the admin server. */
+/** Maps ClusterError codes to the admin server's refusal codes. */
 const CODES: Readonly<Record<string, RefusalCode>> = {
   'already-member': 'already-known',
   'not-member': 'not-allowed',
@@ -99,28 +99,28 @@ export function clusterService(
       return { ...status, warnings, uncopied, replacement: await mapErrors(replacementOf(status)) };
     },
     ...replacing,
-    /** What `init` would do, one sentence a step. Rejects as `init` would. */
+    /** The steps that `init` would take, one sentence each. Rejects if `init` would. */
     async plan(): Promise<readonly string[]> {
       return [...(await mapErrors(planOf())), ...queuedBeforeInit(layout)];
     },
-    /** A gateway on its own becomes a cluster of one voter. */
+    /** Turns a standalone gateway into a cluster with one voter. */
     init: (by: Actor) => mapErrors(cluster.form(metaOf(by))),
-    /** `member`: node id or name. A gateway that is there is removed when it has given away its mails, else with `force` only. */
+    /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
     remove: (request: { member: string; toPair: boolean; force: boolean }, by: Actor) =>
       mapErrors(cluster.remove(request, metaOf(by))),
     drain: (request: { member: string; on: boolean }, by: Actor) => mapErrors(leaving.drain(request, by)),
     draining: (request: { member: string }) => mapErrors(leaving.draining(request)),
     takeOut: (request: { member: string; toPair: boolean; withoutDrain: boolean }, by: Actor) =>
       mapErrors(leaving.takeOut(request, by)),
-    /** Begins a new generation here; `dead` are off for good, and stay out. */
+    /** Starts a new generation on this gateway. The `dead` members are permanently excluded. */
     recover: (request: { dead: readonly string[]; cancel: boolean }, by: Actor) =>
       mapErrors(cluster.recover(request, metaOf(by))),
-    /** For one member, once, within an hour. */
+    /** A join token, valid once and for one hour. */
     async token(
       { role }: { role: GatewayRole | 'auto' },
       by: Actor,
     ): Promise<{ token: string; expiresAtMs: number; address: string }> {
-      // A gateway that joins gets every private key. Whoever has the command line on this machine has them already.
+      // A joining gateway receives every private key. A user of the local command line has access to them already.
       if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
         await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
       const { text, expiresAtMs } = await mapErrors(
@@ -134,7 +134,7 @@ export function clusterService(
     },
   };
 
-  /** Who votes admits others; in an external engine every gateway does. */
+  /** Only voters admit new members; with an external etcd, any gateway does. */
   async function admittingAddress(): Promise<string> {
     const own = ownAddresses(settings).peerAddress;
     if (settings.cluster.external) return own;

@@ -1,4 +1,4 @@
-/** The cluster for the admin server: members, condition, and the changes of membership. */
+/** The cluster in the admin API: members, condition and membership changes. */
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
@@ -6,14 +6,14 @@ import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/m
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 
-/** The cluster as health needs it. */
+/** A summary of the cluster for the status page. */
 export interface ClusterGlance {
   readonly condition: ClusterCondition;
   readonly generation: number;
   readonly members: readonly MemberGlance[];
-  /** How much of the log the engine holds, as far as it is known here. */
+  /** The event log's storage use in etcd, if known on this gateway. */
   readonly room: EtcdStorage | null;
-  /** Why the own etcd does not stay up; empty: it does, or none runs here. */
+  /** Why the local etcd keeps failing; empty if it is healthy or none runs here. */
   readonly engineFault: string;
 }
 
@@ -21,11 +21,11 @@ export interface MemberGlance {
   readonly name: string;
   readonly role: GatewayRole;
   readonly isSelf: boolean;
-  /** null: not known here, as of a witness on a gateway that does not vote, and of the others without a quorum. */
+  /** Null if unknown: for a witness seen from a non-voting gateway, and for all other members without a quorum. */
   readonly alive: boolean | null;
-  /** Events that it had not confirmed as stored at its last report; null without a report, or for a witness. */
+  /** Events that it had not confirmed as stored at its last report. Null without a report, or for a witness. */
   readonly behind: number | null;
-  /** Two machines that say to be this member; empty: there is one. */
+  /** The hosts, if two of them claim to be this member; otherwise empty. */
   readonly twinHosts: readonly string[];
 }
 
@@ -34,13 +34,13 @@ export interface ClusterMemberRow extends MemberGlance {
   readonly site: string;
   readonly peerAddress: string;
   readonly version: string;
-  /** The decimal position that it reports as stored; null without a report. */
+  /** The event log position that it reports as stored, in decimal; null without a report. */
   readonly position: string | null;
-  /** Grows each time its spool is taken over or taken back. */
+  /** Increases each time its spool is taken over or handed back. */
   readonly spoolEpoch: number;
-  /** Another one when its spool was taken over. */
+  /** The member that owns its spool, which differs after a takeover. */
   readonly spoolOwner: string;
-  /** Its member of the engine, as a voter sees it; null for one without, and on a gateway that does not vote. */
+  /** Its etcd member as seen by a voter. Null if it has none, and on a non-voting gateway. */
   readonly engine: {
     readonly state: 'voter' | 'learner' | 'starting';
     readonly version: string;
@@ -49,7 +49,7 @@ export interface ClusterMemberRow extends MemberGlance {
   } | null;
 }
 
-/** Of the member with this node id and name. */
+/** The replacement plan for the member with this node ID and name. */
 export interface PlannedReplacement extends ReplacementPlan {
   readonly node: string;
   readonly name: string;
@@ -59,12 +59,12 @@ export interface PlannedReplacement extends ReplacementPlan {
 export interface DepartureRow {
   readonly node: string;
   readonly name: string;
-  /** `out`: it is removed when nothing is left on it; `empty`: it stays a member without mails. */
+  /** `out`: it is removed once it has no messages left. `empty`: it remains a member. */
   readonly aim: DepartureAim;
-  /** Why, as the operator said who asked for it. */
+  /** The reason given by the operator who requested the drain. */
   readonly reason: string;
   readonly sinceMs: number;
-  /** Why it did not come about, a sentence: it accepts mail again. Empty while it is under way. */
+  /** Why the drain was abandoned, after which the gateway accepts mail again. Empty while it is in progress. */
   readonly givenUp: string;
 }
 
@@ -79,27 +79,27 @@ export interface ClusterStatus {
   readonly clusterId: string;
   readonly generation: number;
   readonly self: string;
-  /** null on a gateway on its own. */
+  /** Null on a standalone gateway. */
   readonly condition: ClusterCondition | null;
-  /** Changes can be made; `reason` says why not. */
+  /** Whether changes are possible. If not, `reason` says why. */
   readonly writable: boolean;
   readonly reason: string;
-  /** Where the database of the cluster is when it is an etcd of the operator's own; else empty. */
+  /** The location of the external etcd, if the cluster uses one; otherwise empty. */
   readonly external: string;
   readonly members: readonly ClusterMemberRow[];
-  /** How much of the log the engine holds; null on a gateway that does not vote, and while it does not answer. */
+  /** The event log's storage use in etcd. Null on a non-voting gateway, and while etcd does not respond. */
   readonly room: EtcdStorage | null;
-  /** Sentences for operators: what is wrong now. */
+  /** Current problems, one sentence each. */
   readonly warnings: readonly string[];
   /** One row for each running gateway that has messages without a second copy. */
   readonly uncopied: readonly UncopiedRow[];
-  /** What is well, and could be better. */
+  /** Recommendations, one sentence each. */
   readonly advice: readonly string[];
-  /** Long steps under way, one sentence each. */
+  /** Long-running steps in progress, one sentence each. */
   readonly progress: readonly string[];
-  /** The one after which all vote that shall; empty when none is under way. */
+  /** The running step after which all intended voters will vote; empty if there is none. */
   readonly settling: string;
-  /** Histories of older generations that were brought back: kept on that gateway, not part of the log. */
+  /** Divergent histories from older generations. They are kept on that gateway and are not part of the event log. */
   readonly divergences: readonly {
     readonly node: string;
     readonly generation: number;
@@ -107,10 +107,10 @@ export interface ClusterStatus {
     readonly events: number;
     readonly atMs: number;
   }[];
-  /** null: no gateway is leaving. */
+  /** Null if no gateway is being drained. */
   readonly departure: DepartureRow | null;
-  /** null: nobody is being replaced. */
+  /** Null if no member is being replaced. */
   readonly replacement: ReplacementRow | null;
-  /** A new generation was asked for here, and can still be called off. */
+  /** Whether a new generation was requested on this gateway and can still be cancelled. */
   readonly mayCallOff: boolean;
 }

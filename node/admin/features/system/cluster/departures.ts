@@ -1,6 +1,6 @@
 /**
- * Gateways that give away their mails, for the admin server: that one shall is recorded in the log, where the gateway sees
- * it and the cluster goes on by itself (node/cluster/membership/member/own-departure.ts); here it is asked for, followed and called off.
+ * Requests, monitors and cancels gateway drains. The request is recorded in the event log, and the gateway then carries
+ * it out on its own (node/cluster/membership/member/own-departure.ts).
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -16,11 +16,11 @@ import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-po
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { DepartureRow } from './cluster-types.ts';
 
-const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
+const SEEN_MS = 5000; // Time for that gateway to receive the event and act on it.
 const POLL_MS = 200;
 const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
 
-/** Reject with ClusterError too, as the calls of the ledger do. */
+/** The methods may also reject with ClusterError, like the ledger's calls. */
 export function departures(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'remove'>,
@@ -65,17 +65,18 @@ export function departures(
       const name = members.find((member) => member.node === node)?.name ?? node;
       return { node, name, aim, reason: started?.reason ?? '', sinceMs, givenUp };
     },
-    /** How far it is. */
+    /** The drain's progress. */
     draining: async ({ member }: { member: string }) => stateOf(await memberOf(member)),
     /**
-     * `on`: the gateway accepts no mail any more, gives away what it has, and stays so; false: it goes on as before, also when
-     * it was to leave. Recorded. Rejects `unavailable` when it does not answer; a cancellation reaches it later.
+     * With `on`, the gateway stops accepting mail, hands over its messages and stays drained. Without it, the gateway
+     * resumes, even if it was about to leave the cluster. Starting a drain rejects with `unavailable` if the gateway
+     * does not respond; a cancellation reaches it later.
      */
     async drain({ member: request, on }: { member: string; on: boolean }, by: Actor): Promise<DrainState> {
       const member = await memberOf(request);
       const { node, name } = member;
       if (on)
-        await stateOf(member); // Of one that does not answer nothing is asked.
+        await stateOf(member); // Throws if the gateway does not respond.
       else await endReplacement(node, by);
       await record(
         on
@@ -92,8 +93,8 @@ export function departures(
       }
     },
     /**
-     * The same with its end: the member is removed as soon as nothing is left on it, whether anybody waits or not (`leaves`).
-     * One that is gone, a witness, and any other `withoutDrain` is removed at once.
+     * Drains the member and removes it once it is empty, without the caller having to wait (`leaves`). A dead member, a
+     * witness or any member `withoutDrain` is removed immediately.
      */
     async takeOut(
       { member: request, toPair, withoutDrain }: { member: string; toPair: boolean; withoutDrain: boolean },

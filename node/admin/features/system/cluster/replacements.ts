@@ -1,4 +1,4 @@
-/** Replacements of members for the admin server: what one would do, that one is wanted (recorded), and how far it is. */
+/** Plans, requests and monitors the replacement of a cluster member. */
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
@@ -38,21 +38,21 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
 
   return {
     replacementOf,
-    /** Called off; what has been done stays. One that is complete ends by itself. */
+    /** Cancels the replacement without undoing completed steps. A completed replacement ends on its own. */
     async endReplacement(by: Actor) {
       const started = foldStream(replacementDecider, await deps.ledger.readStream(REPLACEMENT_STREAM));
       await end(by); // First, or the replacement would drain it again.
       if (started) await stopDeparture(started.node, by);
     },
-    /** What a replacement of `member` (node id or name) would do. Rejects when it cannot be replaced now, and from here. */
+    /** What replacing `member` (node ID or name) would do. Rejects if it cannot be replaced now or from this gateway. */
     async replacePlan({ member }: { member: string }): Promise<PlannedReplacement> {
       const status = await seen();
       const lost = replaceable(status, member);
       return { node: lost.node, name: lost.name, ...replacementPlan(status, lost) };
     },
     /**
-     * Records that it is wanted; the cluster does the steps, but for letting the new one in. Said again it goes on where it
-     * was given up. `withoutDrain`: the member need not give away its mails first.
+     * Records the request; the cluster performs every step except joining the new member. Repeating the request resumes
+     * an abandoned replacement. With `withoutDrain`, the member need not hand over its messages first.
      */
     async replace({ member, withoutDrain }: { member: string; withoutDrain: boolean }, by: Actor) {
       const status = await seen();
@@ -77,7 +77,7 @@ function replaceable({ members, writable, reason }: SeenStatus, request: string)
   if (lost.isSelf)
     throw new AdminRefusal('not-allowed', `Run this on another gateway: this one is ${lost.name}.`);
   if (writable) {
-    // Who comes would follow, and nobody would be left to make it a voter.
+    // The new member would join as a follower, with no voter left to promote it.
     const isNeeded = rolesAfterRemoval(members, lost, true) === 'only-voter';
     if (isNeeded) throw new AdminRefusal('not-allowed', refusedBecause('only-voter').message);
     return lost;

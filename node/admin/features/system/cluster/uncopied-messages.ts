@@ -1,4 +1,4 @@
-/** Which accepted messages are on one gateway only, asked of all gateways that are running. */
+/** Queries all running gateways for accepted messages that have no second copy. */
 
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { cannotBeCopied } from '#node/cluster/shadow/uncopied.ts';

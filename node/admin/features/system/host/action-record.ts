@@ -1,7 +1,8 @@
 /**
- * Gets what was done to this machine into the log: noted on its disk at once, recorded as soon as the log takes changes.
+ * Records actions on this host in the event log. Each is saved to disk immediately and appended once the event log is
+ * writable.
  *
- * An act is recorded once, by the id of its request, however often it is tried.
+ * The request ID makes recording idempotent.
  */
 
 import { join } from 'node:path';
@@ -17,7 +18,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
-const RECORD_WAIT_MS = 2000; // A log that is well takes milliseconds; the operator does not wait for one that is not.
+const RECORD_WAIT_MS = 2000; // A healthy event log takes milliseconds; do not keep the operator waiting otherwise.
 
 export type RecordDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'ledger' | 'log'>;
 
@@ -32,7 +33,7 @@ const fileOf = ({ layout }: RecordDeps): string => join(layout.web, 'machine-act
 export const unrecordedActions = (deps: RecordDeps): NotedAct[] =>
   JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as NotedAct[];
 
-/** Resolves when it is recorded, or when the log is known to need longer. */
+/** Resolves once the action is recorded, or after a timeout. */
 export async function recordAction(deps: RecordDeps, act: MachineAction, by: Actor): Promise<void> {
   writeDurable(fileOf(deps), JSON.stringify([...unrecordedActions(deps), { act, by }]));
   deps.log.warn({ act: act.type, actor: by.actor }, 'done to this machine');
@@ -42,7 +43,7 @@ export async function recordAction(deps: RecordDeps, act: MachineAction, by: Act
   await Promise.race([recorded, wait(RECORD_WAIT_MS, null, { ref: false })]);
 }
 
-/** Rejects as the log does. */
+/** Rejects with the event log's errors. */
 export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
   for (const { act, by } of unrecordedActions(deps)) {

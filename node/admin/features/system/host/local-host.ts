@@ -1,4 +1,4 @@
-/** This machine: how it is, and what operators do to it. */
+/** The state of this host, and operators' actions on it. */
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';

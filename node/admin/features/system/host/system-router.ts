@@ -1,8 +1,8 @@
-/** Procedures about the machines: their state, run level, restart of a process, log level. */
+/** Procedures for hosts: state, run level, process restarts and log level. */
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { logLevelRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
-/** By its name in the cluster; absent: the one that is asked. */
+/** The gateway's name in the cluster; defaults to the one that receives the request. */
 const gateway = line(63).min(1).optional();
 
 export const systemRouter = router({

@@ -1,4 +1,4 @@
-/** The machines of the cluster: this one directly, the others through `peer`, by the way that questions about waiting mails take. */
+/** The cluster's hosts: this one directly, and the others through the same `peer` route as queue requests. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
@@ -11,9 +11,9 @@ import type { RecordDeps } from './action-record.ts';
 import { machineState, runHostAction } from './local-host.ts';
 import { type MachineRequest, type MachineRow, type MachineState, machineRequest } from './system-types.ts';
 
-const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
+const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop and a minute to start.
 const POLL_MS = 500;
-const MEMBERS_WAIT_MS = 2000; // Without its `ledger` this machine is still to be seen, and that process to be restarted.
+const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
 
 const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
 const questionSchema = z.discriminatedUnion('ask', [
@@ -52,7 +52,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
-  /** A `peer` that is restarted cannot carry the answer back: the new one shows that it was done. */
+  /** A restarting `peer` cannot return the response, so a new start time serves as confirmation. */
   async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
     const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
     const endMs = performance.now() + ACT_THERE_MS;
@@ -85,7 +85,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
       return Promise.all([own, ...rows]);
     },
-    /** `gateway`: its name; undefined: this one. Works while the log takes no changes. */
+    /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
     async act(gateway: string | undefined, request: MachineRequest, by: Actor) {
       if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
@@ -95,7 +95,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       const problem = response === null ? silent : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
-    /** To another gateway's question; null: it is about something else. */
+    /** Handles another gateway's request. Returns null for requests of other kinds. */
     answer(request: unknown): Promise<unknown> | null {
       const query = questionSchema.safeParse(request);
       return query.success ? answer(query.data) : null;

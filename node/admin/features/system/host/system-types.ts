@@ -1,23 +1,23 @@
-/** What the admin server asks of the machines: how each one is, its run level, its processes, its log level. */
+/** Hosts in the admin API: state, run level, processes and log level. */
 import { z } from 'zod';
 import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';
 import type { SetRunLevel } from '#node/platform/levels/run-level.ts';
 
-const MINUTES_MAX = 24 * 60; // A forgotten level must not fill the disk, or hide warnings, for good.
+const MINUTES_MAX = 24 * 60; // A forgotten log level must not fill the disk or hide warnings forever.
 
 export const runLevelRequest = z.strictObject({ level: z.enum(RUN_LEVELS) });
 export const restartRequest = z.strictObject({
   process: z.enum(PROCESS_NAMES as [ProcessName, ...ProcessName[]]),
 });
-/** `level` null: the usual one again. */
+/** A null `level` restores the default. */
 export const logLevelRequest = z.strictObject({
   level: z.enum(LOG_LEVELS).nullable(),
   minutes: z.number().int().min(1).max(MINUTES_MAX).default(30),
 });
 
-/** Also what one gateway asks of another. */
+/** Also sent between gateways. */
 export const machineRequest = z.discriminatedUnion('act', [
   runLevelRequest.extend({ act: z.literal('run-level') }),
   restartRequest.extend({ act: z.literal('restart') }),
@@ -28,11 +28,11 @@ export type MachineRequest = z.infer<typeof machineRequest>;
 export interface MachineState {
   readonly hostname: string;
   readonly version: string;
-  /** Null: it has always been running. */
+  /** Null if the run level has never been changed. */
   readonly runLevel: SetRunLevel | null;
-  /** Null: the usual one. */
+  /** Null for the default level. */
   readonly logLevel: SetLogLevel | null;
-  /** Mails that are here: coming in or not yet through the line, not tried yet, tried in vain, and held. */
+  /** Messages on this host: being received or processed, not yet attempted, deferred, and quarantined. */
   readonly mails: {
     readonly inLine: number;
     readonly fresh: number;
@@ -44,10 +44,10 @@ export interface MachineState {
     readonly isUp: boolean;
     readonly sinceMs: number | null;
   }[];
-  /** False: each process is a unit of its own, and is restarted by the service manager. */
+  /** If false, each process is a separate unit that the service manager restarts. */
   readonly isSupervised: boolean;
   readonly bootedAtMs: number;
-  /** Of the last five minutes, and the number of processors that it is to be compared with. */
+  /** The five-minute load average; compare it with `processors`. */
   readonly load: number;
   readonly processors: number;
   readonly memoryBytes: number;
@@ -57,8 +57,8 @@ export interface MachineState {
 
 export interface MachineRow {
   readonly name: string;
-  /** The one that serves this page. */
+  /** Whether this is the host that serves the request. */
   readonly isThis: boolean;
-  /** Null: it does not answer. */
+  /** Null if it does not respond. */
   readonly state: MachineState | null;
 }

@@ -1,4 +1,4 @@
-/** Procedures about this machine's network: seen, changed on trial, kept or undone. */
+/** Procedures for this host's network: view it, try a change, and keep or revert it. */
 import { z } from 'zod';
 import {
   actorOf,
@@ -11,7 +11,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
-const TRIAL_SECONDS = 300; // To open the page at its new address, and to sign in there with a second factor.
+const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
 
 const ofTrial = z.strictObject({ id: z.uuid(), reason: optionalReason });
 

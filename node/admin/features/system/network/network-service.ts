@@ -1,4 +1,7 @@
-/** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
+/**
+ * This host's network settings. They can be changed through the privileged daemon if the gateway's unit names its
+ * socket, and are otherwise read-only.
+ */
 
 import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
@@ -13,15 +16,18 @@ import { IpcError } from '#node/platform/ipc/client.ts';
 
 export interface NetworkView extends Trials {
   readonly state: NetworkState;
-  /** Why it can only be read: this is no appliance, or its privileged part does not run. Null: it can be changed. */
+  /**
+   * Why the settings are read-only: this is not an appliance, or its privileged daemon is not running. Null if they can
+   * be changed.
+   */
   readonly readOnly: 'no-appliance' | 'not-running' | null;
 }
 
 const NONE: Trials = { trial: null, last: null };
-/** They ask DNS by a library that reads the names of its servers once. */
+/** These processes use a resolver library that reads the name servers only at start. */
 const ASK_DNS = ['fetch', 'send', 'receive'] as const;
 
-/** Null: this is no appliance. */
+/** Returns null if this is not an appliance. */
 export function applianceKeeper(): NetworkDaemon | null {
   const socket = process.env.SEALGATE_NETWORK_SOCKET;
   return socket ? networkClient(socket) : null;
@@ -30,7 +36,7 @@ export function applianceKeeper(): NetworkDaemon | null {
 const trialsOf = async (keeper: NetworkDaemon | null): Promise<Trials> =>
   (await keeper?.trials().catch(() => null)) ?? NONE;
 
-/** The first setting that names this address as one to listen on, or to be found at. */
+/** The first setting that listens on or advertises this address. */
 function settingWith(value: unknown, address: string, path: readonly string[] = []): string | null {
   if (value === address && /address$|^advertise$/i.test(path.at(-1) ?? '')) return path.join('.');
   if (typeof value !== 'object' || value === null) return null;
@@ -38,7 +44,7 @@ function settingWith(value: unknown, address: string, path: readonly string[] = 
   return found.find((item) => item !== null) ?? null;
 }
 
-/** The page would still answer, and the operator would keep a change that has cut off mail. */
+/** Rejects removing an address in use: the admin UI might still work, so the operator would keep a change that stops mail. */
 function refuseLostListener(
   settings: Settings,
   state: NetworkState,
@@ -79,7 +85,7 @@ export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
       if (state) return { state, readOnly: null, ...(await trialsOf(keeper)) };
       return { state: await readNetwork('/'), readOnly: keeper ? 'not-running' : 'no-appliance', ...NONE };
     },
-    /** Resolves before anything changes. It is undone after `seconds` unless it is kept. */
+    /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
     async try(
       { change, seconds }: { change: NetworkChange; seconds: number },
       by: Actor,
@@ -103,7 +109,7 @@ export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
   };
 }
 
-/** To be called now and then: records a change that has undone itself. The id of the trial makes it once. */
+/** Returns a function to poll that records automatic rollbacks. The trial's ID makes that idempotent. */
 export function rollbackRecorder(deps: RecordDeps, keeper: NetworkDaemon | null): () => Promise<void> {
   let recorded = '';
   return async () => {

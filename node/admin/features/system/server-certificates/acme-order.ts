@@ -1,4 +1,4 @@
-/** A standing order for a server's certificate at an ACME authority, in a file of this machine. Its secrets are sealed. */
+/** A recurring ACME order for a server's certificate, stored in a local file with its secrets sealed. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -8,17 +8,17 @@ import type { AcmeRequest, ServerName } from './server-certificates-types.ts';
 
 export interface AcmeOrder
   extends Pick<AcmeRequest, 'directory' | 'names' | 'contact' | 'challengePort' | 'challengeAddress'> {
-  /** Of the request that gave it. */
+  /** The ID of the request that created it. */
   readonly id: string;
   /** PEM. */
   readonly trust: string | null;
-  /** Tokens that only `keys` opens: the account's key, and the key of the external account. */
+  /** The account key, as a token that only `keys` can decrypt. The external account's key in `user` is sealed too. */
   readonly key: string;
   readonly user: { readonly name: string; readonly password: string } | null;
   readonly dueAtMs: number;
-  /** The authority has issued for it before. */
+  /** Whether the CA has issued a certificate for this order before. */
   readonly hasIssued: boolean;
-  /** Of the last attempts, in a row; `problem` is empty without one. */
+  /** Consecutive failed attempts. `problem` is empty if there are none. */
   readonly failures: number;
   readonly problem: string;
 }
@@ -29,7 +29,7 @@ const fileOf = (layout: Layout, server: ServerName): string =>
 export const readAcmeOrder = (layout: Layout, server: ServerName): AcmeOrder | null =>
   JSON.parse(readTextIfExists(fileOf(layout, server)) ?? 'null') as AcmeOrder | null;
 
-/** Null: there is none any more. */
+/** Null deletes the order. */
 export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrder | null): void {
   if (order === null) rmSync(fileOf(layout, server), { force: true });
   else writeDurable(fileOf(layout, server), JSON.stringify(order));

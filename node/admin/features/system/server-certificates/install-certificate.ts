@@ -1,8 +1,8 @@
 /**
- * Puts a certificate into use. Certificate and key lie in one file, which is replaced whole, and which its server takes up within
- * seconds. Only the first time `sealgate.yaml` is changed to name that file, and processes are restarted.
+ * Installs a server certificate. Certificate and key share one file, which is replaced atomically and reloaded by the
+ * server within seconds. Only the first installation changes `sealgate.yaml` and restarts processes.
  *
- * Errors: AdminRefusal; the server then shows what it showed before.
+ * Errors: AdminRefusal; the server then keeps its previous certificate.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -17,7 +17,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Installed, ServerName } from './server-certificates-types.ts';
 import type { ServerIdentity } from './uploaded-files.ts';
 
-/** The second is there where each server has a user of its own, who must not read the keys of the others. */
+/** The second path applies if each server runs as its own user, which must not read the others' keys. */
 const keptFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
   join(serverCertificates, `${server}.pem`),
   join(serverCertificates, server, `${server}.pem`),
@@ -31,7 +31,7 @@ export const fingerprintOf = ({ fingerprint256 }: ServerIdentity['certificate'])
 
 type Entries = Readonly<Record<string, string | undefined>>;
 
-/** `record` is called once the change stands; this process may be restarted a moment later. */
+/** `record` is called once the change is final, because this process may be restarted a moment later. */
 async function changeSettings(
   { settings, layout }: RecordDeps,
   server: ServerName,

@@ -1,8 +1,8 @@
 /**
- * Gets one certificate for a TLS server by ACME (RFC 8555 §7.4), with a new key, and proves the names by HTTP (§8.3).
+ * Obtains a TLS server certificate with a new key through ACME (RFC 8555 §7.4), using the HTTP challenge (§8.3).
  *
- * The port of the challenge is open only meanwhile, and answers nothing else.
- * Errors: rejects with a message for the operator; `AcmeTrouble` may name a time at which to come back.
+ * The challenge port is open only during the order and serves nothing else. Rejects with a message for the operator; an
+ * `AcmeError` may carry a retry time.
  */
 
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
@@ -28,8 +28,8 @@ import type { AcmeOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
 const RETRY_MS = 1000;
-const ASKS_MAX = 120; // Authorities take seconds; after two minutes a later attempt is better.
-const CONNECTIONS_MAX = 100; // An authority asks from a handful of places.
+const ASKS_MAX = 120; // CAs take seconds; after two minutes it is better to retry later.
+const CONNECTIONS_MAX = 100; // A CA validates from a handful of locations.
 const REQUEST_TIMEOUT_MS = 10_000;
 const CLOCKS_DIFFER_MS = 5 * 60_000;
 const CHALLENGE_PATH = '/.well-known/acme-challenge/';
@@ -70,7 +70,7 @@ function understood<T>(schema: z.ZodType<T>, value: unknown): T {
   return read.data;
 }
 
-/** Asks until the authority is not at work on it any more. */
+/** Polls until the resource is no longer pending. */
 async function settled<T extends { status: string }>(
   visit: Visit,
   url: string,
@@ -84,7 +84,7 @@ async function settled<T extends { status: string }>(
   throw new Error('the CA did not complete the request within two minutes');
 }
 
-/** Gives the function that closes it. */
+/** Returns a function that closes the server. */
 async function serveChallenges(
   { challengePort, challengeAddress }: AcmeOrder,
   answers: ReadonlyMap<string, string>,
@@ -160,7 +160,7 @@ export async function orderByAcme(
         `the authority has issued nothing: ${shortLine(error?.detail ?? 'it does not say why')}`,
       );
     const { bytes } = await post(visit, certificate, null);
-    // Its clock may be a little ahead of ours.
+    // The CA's clock may be slightly ahead of ours.
     const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCKS_DIFFER_MS);
     const missing = request.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the issued certificate does not cover ${missing}`);

@@ -1,4 +1,4 @@
-/** Carries out the standing orders that are due, and tells of those that fail. */
+/** Runs the ACME orders that are due, and raises alerts for those that fail. */
 
 import { randomUUID } from 'node:crypto';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
@@ -10,13 +10,13 @@ import { installCertificate, usesKeptFile } from './install-certificate.ts';
 import { orderByAcme } from './order-by-acme.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
 
-const RENEW_AFTER = 2 / 3; // Of its life: 30 days before the end of one of 90.
+const RENEW_AFTER = 2 / 3; // Of the lifetime: 30 days before a 90-day certificate expires.
 const RETRY_MS = 15 * 60_000; // Let's Encrypt allows five failed challenges an hour.
 const RETRY_MS_MAX = 12 * 3_600_000;
 
 export type RenewalDeps = RecordDeps & ConnectorPorts;
 
-/** Null also where the operator has since named other files in `sealgate.yaml`, or taken the server away. */
+/** Also null if the operator has since configured other files in `sealgate.yaml`, or removed the server. */
 export function activeOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
   const order = settings[server] ? readAcmeOrder(layout, server) : null;
   return order?.hasIssued && order.problem === '' && !usesKeptFile(settings, layout, server) ? null : order;
@@ -29,7 +29,7 @@ async function run(
   stopped: AbortSignal,
 ): Promise<void> {
   const { layout, log, nowMs } = deps;
-  // An operator may choose something else while the authority is at work.
+  // An operator may change the order while the CA is processing it.
   const stands = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
   let noted = order;
   try {
@@ -46,7 +46,7 @@ async function run(
       requestId: randomUUID(),
       atMs: nowMs(),
     };
-    // Before it is put into use, which may restart this process.
+    // Save before installing, which may restart this process.
     noted = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
     saveAcmeOrder(layout, server, noted);
     await installCertificate(deps, { server, source: 'acme' }, identity, by);
@@ -56,7 +56,7 @@ async function run(
     log.error({ server, problem }, 'ACME certificate order failed');
     const askAtMs = error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
     const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
-    // One that was issued and could not be put into use is not ordered again and again.
+    // If the certificate was issued but could not be installed, do not keep reordering it.
     const dueAtMs = noted === order ? nowMs() + waitMs : noted.dueAtMs;
     saveAcmeOrder(layout, server, { ...noted, dueAtMs, failures: order.failures + 1, problem });
   }

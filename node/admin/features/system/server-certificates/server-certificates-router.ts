@@ -1,11 +1,11 @@
-/** Procedures about the certificates of this machine's own TLS servers: the pages, and STARTTLS. */
+/** Procedures for the certificates of this host's TLS servers: HTTPS and STARTTLS. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { SERVERS } from './server-certificates-types.ts';
 
-const FILE_BASE64_MAX = 500_000; // A key with a long chain has some 20 KB.
-const FILES_MAX = 10; // Certificate, key, and each authority above in a file of its own.
+const FILE_BASE64_MAX = 500_000; // A key with a long chain is about 20 KB.
+const FILES_MAX = 10; // Certificate, key and each CA in separate files.
 const NAMES_MAX = 20;
 
 const server = z.enum(SERVERS);

@@ -1,4 +1,4 @@
-/** The certificates of this machine's TLS servers: where each comes from, and how it is replaced. */
+/** The certificates of this host's TLS servers: their sources and their replacement. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
@@ -32,7 +32,7 @@ interface ServerDeps extends RecordDeps {
   readonly nowMs: () => number;
 }
 
-/** The pages for partners have none: their browsers do not know our authority. */
+/** The portal and webmail are not listed, because external users' browsers do not trust our CA. */
 const OWN_FOLDERS = { web: 'webTls', publish: 'publishTls', receive: 'receiveTls' } as const;
 const hasOwnFolder = (server: ServerName): server is keyof typeof OWN_FOLDERS => server in OWN_FOLDERS;
 
@@ -88,7 +88,7 @@ function rowOf(deps: ServerDeps, server: ServerName): ServerRow {
   };
 }
 
-/** A browser that has seen this server by HTTPS lets nobody past a wrong name (RFC 6797 §12.1). */
+/** With HSTS, a browser that knows this server allows no exception for a name mismatch (RFC 6797 §12.1). */
 function refuseOtherName(deps: ServerDeps, server: ServerName, certificate: X509Certificate): void {
   const before = rowOf(deps, server).certificate?.names ?? [];
   const isOwnName = server === 'web' || server === 'receive';
@@ -116,7 +116,7 @@ async function orderOf(
   const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (given?.length === 0)
     throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');
-  // At the same authority the account stays, with what was said of it.
+  // Keep the account and its settings if the CA is unchanged.
   const before = readAcmeOrder(layout, server);
   const same = before?.directory === options.directory ? before : null;
   const newKey = (): object =>
@@ -168,14 +168,14 @@ export function serverCertificatesService(deps: ServerDeps) {
       saveAcmeOrder(layout, server, null);
       return installed;
     },
-    /** Resolves when the order is noted; `list` tells how it goes on. The certificate in use stays until the new one is there. */
+    /** Resolves once the order is saved; poll `list` for progress. The current certificate stays until the new one is issued. */
     async order(request: AcmeRequest, by: Actor) {
       const { server, directory, names } = request;
       refuseAbsent(server);
       saveAcmeOrder(layout, server, await orderOf(deps, request, by.requestId));
       await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, by);
     },
-    /** Nothing is ordered any more; the certificate in use stays. */
+    /** Stops renewing. The current certificate stays in use. */
     async stopOrdering({ server }: { server: ServerName }, by: Actor) {
       if (readAcmeOrder(layout, server) === null) return;
       saveAcmeOrder(layout, server, null);

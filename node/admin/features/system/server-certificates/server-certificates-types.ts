@@ -1,6 +1,6 @@
-/** What the admin server asks about the certificates that this machine's own TLS servers show. */
+/** The certificates of this host's TLS servers in the admin API. */
 
-/** By their sections in `sealgate.yaml`. */
+/** Named after their sections in `sealgate.yaml`. */
 export const SERVERS = ['web', 'portal', 'webmail', 'publish', 'receive'] as const;
 export type ServerName = (typeof SERVERS)[number];
 
@@ -9,7 +9,7 @@ export interface ShownCertificate {
   readonly issuer: string;
   readonly notAfterMs: number;
   readonly sha256: string;
-  /** Certificates of authorities that are sent along. */
+  /** Number of intermediate CA certificates that are sent with it. */
   readonly intermediates: number;
 }
 
@@ -18,18 +18,18 @@ export interface AcmeRow {
   readonly names: readonly string[];
   readonly contact: string | null;
   readonly challengePort: number;
-  /** When it is ordered next; not in the future: it is under way. */
+  /** When the next order is due. A time in the past means that it is in progress. */
   readonly dueAtMs: number;
   readonly isUnderWay: boolean;
-  /** Why the last order failed; empty when it did not. */
+  /** Why the last order failed; empty if it did not. */
   readonly problem: string;
 }
 
 export interface ServerRow {
   readonly server: ServerName;
-  /** `files`: those that `sealgate.yaml` names, which somebody else renews. */
+  /** `files`: files configured in `sealgate.yaml` and renewed externally. */
   readonly source: 'none' | 'own-ca' | 'files' | 'uploaded' | 'acme';
-  /** Null: there is none, or it cannot be read. */
+  /** Null if there is none or it cannot be read. */
   readonly certificate: ShownCertificate | null;
   readonly mayUseOwnAuthority: boolean;
   readonly acme: AcmeRow | null;
@@ -37,10 +37,10 @@ export interface ServerRow {
 
 export interface UploadRequest {
   readonly server: ServerName;
-  /** Certificate, chain and key in any number of files. Without a key, the one in use stays. */
+  /** Certificate, chain and key in any number of files. Without a key, the current one is kept. */
   readonly files: readonly { readonly base64: string }[];
   readonly password: string;
-  /** It is taken although it is for none of the names that the server had. */
+  /** Accept the certificate even if it covers none of the server's previous names. */
   readonly otherName: boolean;
 }
 
@@ -49,16 +49,16 @@ export interface AcmeRequest {
   readonly directory: string;
   readonly names: readonly string[];
   readonly contact: string | null;
-  /** Where the authority's question to port 80 arrives; no address: at all of this machine. */
+  /** The local port that receives the CA's requests to port 80. A null `challengeAddress` listens on all addresses. */
   readonly challengePort: number;
   readonly challengeAddress: string | null;
-  /** Whom the certificate of the directory's server is from, instead of the built-in authorities. */
+  /** The CAs to trust for the ACME server's certificate instead of the built-in ones. */
   readonly trusted: { readonly base64: string } | null;
   /** External account binding (RFC 8555 §7.3.4). */
   readonly account: { readonly id: string; readonly key: string } | null;
 }
 
-/** `restarts`: the admin page is restarted in a moment, and speaks HTTPS from then on where it is the server. */
+/** `restarts`: the admin server restarts shortly, and then uses HTTPS if the certificate is its own. */
 export interface Installed {
   readonly restarts: boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * Makes a server's certificate of files as people have them: PEM, DER, P7B or PKCS#12, in any order.
+ * Assembles a server certificate from uploaded files: PEM, DER, P7B or PKCS#12, in any order.
  *
- * Errors: AdminRefusal, which says what is missing or does not fit.
+ * Errors: an AdminRefusal that says what is missing or does not match.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
@@ -12,7 +12,7 @@ import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
 import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 
-const RSA_BITS_MIN = 2048; // Browsers refuse less.
+const RSA_BITS_MIN = 2048; // Browsers reject shorter keys.
 
 export interface ServerIdentity {
   readonly certificate: X509Certificate;
@@ -44,7 +44,7 @@ function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
     try {
       return createPrivateKey(form);
     } catch {
-      // It may have the next form.
+      // Try the next format.
     }
   }
   throw key.includes('ENCRYPTED') ? wrongPassword() : wrong('The private key cannot be read.');
@@ -78,7 +78,7 @@ function readable(files: readonly Uint8Array[], password: string): Contents {
 const issues = (issuer: X509Certificate, certificate: X509Certificate): boolean =>
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
-/** RFC 8446 §4.4.2: each one certifies the one before; whoever trusts the root has it. */
+/** RFC 8446 §4.4.2: each certificate certifies the previous one. The root is omitted, since clients that trust it have it. */
 function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs: number): X509Certificate[] {
   const chain = [first];
   for (let last = first; !issues(last, last); ) {
@@ -101,7 +101,7 @@ function refuseUnfit(
   if (validToDate.getTime() <= nowMs) throw wrong(`The certificate expired on ${day(validToDate)} UTC.`);
   if (validFromDate.getTime() > nowMs)
     throw wrong(`The certificate is not valid before ${day(validFromDate)} UTC.`);
-  // Node gives the extended key usage under this name.
+  // Node exposes the extended key usage under this name.
   if (keyUsage && !keyUsage.includes(OID.serverAuth))
     throw wrong(
       'The certificate is not valid for a TLS server. Ask the CA for one with "server authentication".',
@@ -110,7 +110,7 @@ function refuseUnfit(
     throw wrong(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
 }
 
-/** `keyInUse`: taken when the files have none, as after a renewal with the same key. */
+/** `keyInUse` is used if the files contain no key, as after a renewal with the same key. */
 export function identityIn(
   files: readonly Uint8Array[],
   password: string,

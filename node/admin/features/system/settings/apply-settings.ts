@@ -1,4 +1,7 @@
-/** Makes a draft of `sealgate.yaml` hold: recorded, written, taken up; and put back when the gateway does not come up with it. */
+/**
+ * Applies a draft of `sealgate.yaml`: records it, writes it and reloads, and rolls it back if the gateway fails to
+ * start with it.
+ */
 import { createHash, randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
@@ -23,7 +26,7 @@ const POLL_MS = 250;
 export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 export interface SettingsApplier {
-  /** `first` runs once nothing speaks against the draft, before it is written. One at a time. */
+  /** Applies one draft at a time. `first` runs after validation, before the file is written. */
   apply(draft: SettingsDraft, by: Actor, first?: () => Promise<void>): Promise<SettingsOutcome>;
   isBusy(): boolean;
 }
@@ -46,12 +49,12 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     return { kind: 'put-back', problem };
   }
 
-  /** The end of a restart of this process is known only to the one that comes after it. */
+  /** If this process was restarted, only its successor can learn the result. */
   async function followRestart(): Promise<void> {
     let last = await supervisor.lastRestart();
     for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(POLL_MS, null, { ref: false });
     if (!last?.undone) return;
-    // Other parts of the management ask for restarts, too: ours was undone if the file says again what it said before.
+    // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = foldStream(settingsDecider, await ledger.readStream(stream));
     const now = new Map(entriesOf(settingsText(settings)).map(({ name, value }) => [name, value]));
     const isUndone = change?.entries.every(({ name, before }) => now.get(name) === before);

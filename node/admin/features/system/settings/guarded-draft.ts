@@ -1,4 +1,4 @@
-/** A changed `sealgate.yaml` that an operator may ask for: more is refused here than in a file that is written by hand. */
+/** Validates operators' changes to `sealgate.yaml`, with stricter rules than for a hand-edited file. */
 import { isDeepStrictEqual } from 'node:util';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
@@ -12,7 +12,7 @@ import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withoutPasswords } from './settings-entries.ts';
 
-/** Wrong settings in the words of the admin server. */
+/** Converts a SettingsError to an AdminRefusal. */
 export function refusing<T>(work: () => T): T {
   try {
     return work();
@@ -26,13 +26,13 @@ export function refusing<T>(work: () => T): T {
 const newOnes = <T>(before: readonly T[], after: readonly T[]): T[] =>
   after.filter((item) => !before.some((known) => isDeepStrictEqual(known, item)));
 
-/** As it is written: a try-out does not run with its routes, but the gateway that it becomes does. */
+/** The settings as written. Demo mode ignores the routes, but they apply once it ends. */
 function written(text: string): Settings {
   const yaml = readYaml(text, { isLenient: true });
   return settingsSchema.parse(('value' in yaml && yaml.value) || {});
 }
 
-/** The rows of a list have one name, so that they can be reordered. */
+/** List indexes are dropped from the name, so that rows can be reordered. */
 const filesIn = (settings: Settings) =>
   pathsIn(settingsSchema, settings).map(({ entry, path }) => ({
     name: entry.filter((step) => typeof step === 'string').join('.'),
@@ -78,7 +78,7 @@ function problemOf(draft: SettingsDraft): string | null {
   return listenerProblem(before, after);
 }
 
-/** Throws AdminRefusal. Opens no file that the settings did not name before. */
+/** Throws AdminRefusal. Never opens a file that the settings did not already name. */
 export function guardedDraft(running: Settings, changes: readonly EntryChange[]): SettingsDraft {
   return refusing(() => {
     const draft = draftSettings(running, changes);

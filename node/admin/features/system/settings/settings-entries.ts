@@ -1,4 +1,4 @@
-/** The entries of `sealgate.yaml` as operators see them, and who may change which. */
+/** The entries of `sealgate.yaml` as shown to operators, and the role that may change each. */
 import { stringify } from 'yaml';
 import type { z } from 'zod';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
@@ -29,15 +29,16 @@ const kept = (names: string, keeper: Keeper): [string, Keeper][] =>
     .map((name) => [name, keeper]);
 
 /**
- * What is not here is changed on the machine only, also every entry that is added later. So is whatever names a file or a
- * program: who could choose those would be the machine's user. `tryOut` on a working gateway would swallow its mail.
+ * Entries not listed here, including any added later, can be changed only on the host. That covers everything that
+ * names a file or program, which would give the operator the gateway user's privileges. It also covers `tryOut`, which
+ * would discard a production gateway's mail.
  */
 export const KEEPERS: ReadonlyMap<string, Keeper> = new Map([
   ...kept(NETWORK, 'network'),
   ...kept(SYSTEM, 'system'),
 ]);
 
-/** A part that is off while it is absent is one entry, and so is a list. */
+/** An optional section counts as one entry, and so does a list. */
 function namesIn(schema: z.core.$ZodType, path: readonly string[]): string[] {
   const { def } = (schema as z.core.$ZodTypes)._zod;
   if (def.type === 'prefault') return namesIn(def.innerType, path);
@@ -47,7 +48,7 @@ function namesIn(schema: z.core.$ZodType, path: readonly string[]): string[] {
 
 export const ENTRY_NAMES: readonly string[] = namesIn(settingsSchema, []);
 
-/** No entry holds a secret, but somebody may have written a password into an address. */
+/** No entry holds a secret, but a URL may contain a password. */
 export const withoutPasswords = (text: string): string =>
   text.replace(/(?<=\/\/)[^\s/]+@|[^\s/:@'"]+:[^\s/@]+@/g, '***@');
 
@@ -56,7 +57,7 @@ function shown(value: unknown): string {
   return withoutPasswords(stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd());
 }
 
-/** What stands in the text of a file that a start takes, or else the default. */
+/** Returns a lookup of each entry's value in a valid settings file, falling back to the default. */
 export function valuesOf(text: string): (name: string) => { value: unknown; isWritten: boolean } {
   const yaml = readYaml(text, { isLenient: true, keepsUnits: true });
   const defaults = settingsSchema.parse({});
@@ -66,7 +67,7 @@ export function valuesOf(text: string): (name: string) => { value: unknown; isWr
   };
 }
 
-/** Never the text itself: its comments are not for everybody. */
+/** Returns values rather than the file's text, whose comments may be confidential. */
 export function entriesOf(text: string): SettingsEntry[] {
   const of = valuesOf(text);
   return ENTRY_NAMES.map((name) => {

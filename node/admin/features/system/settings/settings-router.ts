@@ -1,10 +1,10 @@
-/** Procedures about `sealgate.yaml` of the gateway that is asked. A change is one procedure for each of the two roles. */
+/** Procedures for the responding gateway's `sealgate.yaml`. Each of the two roles has its own change procedure. */
 import { z } from 'zod';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { Keeper } from './settings-types.ts';
 
-const VALUE_CHARS_MAX = 100_000; // A thousand routes; before and after fit into one event.
-const ENTRIES_MAX = 50; // All that can be changed.
+const VALUE_CHARS_MAX = 100_000; // A thousand routes; the old and new values fit in one event.
+const ENTRIES_MAX = 50; // Enough for all changeable entries.
 
 const entries = z
   .array(z.strictObject({ name: line(100), value: z.string().max(VALUE_CHARS_MAX).nullable() }))

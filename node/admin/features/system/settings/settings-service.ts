@@ -1,4 +1,4 @@
-/** `sealgate.yaml` for the admin server. */
+/** Reads and changes `sealgate.yaml` for the admin server. */
 import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -47,7 +47,7 @@ function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 
 export function settingsService({ settings, ledger }: ServiceDeps, applier: SettingsApplier) {
   return {
     async state(): Promise<SettingsState> {
-      const isRestarting = applier.isBusy(); // Before the record, which is written before the end.
+      const isRestarting = applier.isBusy(); // Read this first: the record is written before the applier becomes idle.
       const stored = await ledger.readStream(settingsStream(settings.node)).catch(throwRefusal);
       return {
         node: settings.node,
@@ -62,7 +62,7 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
       const draft = guardedDraft(settings, entries.map(changeOf));
       return { difference: differenceOf(draft), version: versionOf(draft.before) };
     },
-    /** Refuses entries of another keeper, and a file that is not that of `version` any more. */
+    /** Rejects entries that belong to the other role, and fails if the file no longer matches `version`. */
     async change(
       {
         keeper,

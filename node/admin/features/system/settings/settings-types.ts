@@ -1,17 +1,17 @@
-/** `sealgate.yaml` of the gateway that is asked: what it says, and changes that this gateway takes up. */
+/** The responding gateway's `sealgate.yaml` in the admin API: its entries, and changes to them. */
 import type { ChangedEntry, LastChange } from '#domain/admin/setup/settings-record.ts';
 
-/** Who changes an entry, beside the administrator. */
+/** The role that may change an entry, besides the administrator. */
 export type Keeper = 'network' | 'system';
 
 export interface SettingsEntry {
-  /** `web.port` */
+  /** The dotted name, such as `web.port`. */
   readonly name: string;
-  /** YAML; empty: none. */
+  /** The value as YAML; empty if there is none. */
   readonly value: string;
-  /** False: it is the default. */
+  /** False if the value is the default. */
   readonly isWritten: boolean;
-  /** Null: only in the file, on the machine. */
+  /** Null if it can be changed only by editing the file on the host. */
   readonly keeper: Keeper | null;
 }
 
@@ -19,32 +19,32 @@ export interface SettingsState {
   readonly node: string;
   readonly file: string;
   readonly isWritable: boolean;
-  /** Why the file cannot be read now; there are no entries then. */
+  /** Why the file cannot be read, in which case there are no entries. */
   readonly problem: string | null;
   readonly entries: readonly SettingsEntry[];
-  /** Entries that the file has otherwise than the running gateway. */
+  /** Entries whose value in the file differs from the running gateway's. */
   readonly pending: readonly string[];
   readonly last: LastChange;
-  /** Processes are being restarted with a change. */
+  /** Whether processes are restarting to apply a change. */
   readonly isRestarting: boolean;
 }
 
 export interface WantedEntry {
   readonly name: string;
-  /** YAML, so JSON too; null: the default again. */
+  /** The value as YAML or JSON; null restores the default. */
   readonly value: string | null;
 }
 
 export interface SettingsPreview {
   readonly difference: readonly ChangedEntry[];
-  /** Of the file that it is a difference to. */
+  /** The version of the file that the difference is based on. */
   readonly version: string;
 }
 
 export interface SettingsOutcome {
   /**
-   * `restarting`: the page's own process is the last to restart; `state` tells the end. `written`: each process is a
-   * service of its own, and `problem` says what to do.
+   * `restarting`: the admin server restarts last, so poll `state` for the result. `written`: each process is a separate
+   * service, and `problem` says what to do.
    */
   readonly kind: 'unchanged' | 'in-force' | 'restarting' | 'written' | 'put-back';
   readonly problem: string;

@@ -1,4 +1,4 @@
-/** Tests answers of the first run where they are given: DNS, ports, the own mail server, the next hop. */
+/** Tests the answers of the initial setup: DNS, ports, the internal mail server and the next hop. */
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
@@ -8,7 +8,7 @@ import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { type Finding, found } from './findings.ts';
 import { probeServer, type Server, serverName } from './probe-server.ts';
 
-const DNS_MS = 10_000; // Somebody waits for it.
+const DNS_MS = 10_000; // A user is waiting.
 const SMTP_PORT = 25;
 const HTTP_PORT = 80;
 
@@ -20,7 +20,7 @@ export interface CheckDeps {
 const ownAddresses = (): string[] =>
   Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
 
-/** A finding where DNS gives no answer. */
+/** Returns a finding if DNS does not respond. */
 async function records<T>({ fetch }: CheckDeps, name: string, type: RecordType): Promise<T[] | Finding> {
   const end = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
   if (end.kind === 'ok') return end.records as T[];
@@ -35,7 +35,7 @@ async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
   return found(isHere ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
 }
 
-/** The best first. */
+/** In order of preference. */
 async function mxHosts(deps: CheckDeps, domain: string): Promise<[string, ...string[]] | Finding> {
   const all = await records<{ exchange: string; priority: number }>(deps, domain, 'MX');
   if ('code' in all) return all;
@@ -50,7 +50,7 @@ async function checkDomain(deps: CheckDeps, domain: string, hostname: string): P
   return found(isHere ? 'mx-here' : 'mx-elsewhere', domain, hosts.join(', '));
 }
 
-/** Opens the port for a moment. One that the gateway itself holds is given up when the settings change. */
+/** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
 function checkPort({ receive, web }: Settings, host: string, port: number): Promise<Finding> {
   const name = serverName({ host, port });
   const isOurs = [...receive.listeners, web.crl].some((own) => own?.port === port);
@@ -64,7 +64,7 @@ function checkPort({ receive, web }: Settings, host: string, port: number): Prom
   });
 }
 
-/** Where the gateway serves the revocation list itself; null: its address names another server. */
+/** Where the gateway serves its own CRL; null if the CRL URL names another server. */
 export function listListener({ authority, listen }: Answers, hostname: string) {
   if (authority?.kind !== 'own' || !listen) return null;
   const url = new URL(authority.crlUrl);
@@ -72,7 +72,7 @@ export function listListener({ authority, listen }: Answers, hostname: string) {
   return isHere ? { address: listen.address, port: Number(url.port || HTTP_PORT) } : null;
 }
 
-/** By name and number alone: other names of the same machine are not seen. */
+/** Detects mail loops by name and address only; aliases of this host are missed. */
 export function loopsIn(answers: Answers, settings: Settings): Finding[] {
   const { mailServer, nextHop, listen } = answers;
   const own = mailServer && 'host' in mailServer ? mailServer : null;
@@ -88,12 +88,12 @@ export function loopsIn(answers: Answers, settings: Settings): Finding[] {
   const back: Server[] = [own, relay].flatMap((item) =>
     item && isHere(item.host) && ports.includes(item.port) ? [item] : [],
   );
-  // The own mail server sends all that leaves to the gateway.
+  // The internal mail server sends all outgoing mail to the gateway.
   if (own && relay && serverName(own) === serverName(relay)) back.push(relay);
   return back.map((item) => found('loop', serverName(item)));
 }
 
-/** Tests what `asked` holds; `all` are these and the answers before. */
+/** Tests the given answers; `all` also includes the earlier ones. */
 export async function checkAnswers(
   deps: CheckDeps,
   { asked: request, all, partner }: { asked: Answers; all: Answers; partner: string | null },

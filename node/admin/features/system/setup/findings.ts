@@ -1,4 +1,4 @@
-/** What the tests of the first run can find: the cause, and what to do. The page has the same texts in its languages. */
+/** The findings of the initial setup's tests, each with its cause and remedy. The admin UI has translations of these texts. */
 
 const FINDINGS = {
   'name-here': ['good', '{{name}} resolves to {{detail}}, an address of this machine.'],
@@ -87,15 +87,15 @@ const FINDINGS = {
   ],
 } as const;
 
-const DETAIL_CHARS_MAX = 300; // What a server says is shown, not kept.
+const DETAIL_CHARS_MAX = 300; // Server replies are displayed, not stored.
 
 export interface Finding {
   readonly code: keyof typeof FINDINGS;
   readonly tone: 'good' | 'calm' | 'warn' | 'bad';
-  /** What it is about, and what was seen. */
+  /** The subject of the finding; `detail` is what was observed. */
   readonly name: string;
   readonly detail: string;
-  /** In English. */
+  /** The finding in English. */
   readonly text: string;
 }
 

@@ -1,4 +1,4 @@
-/** What makes the own mail server send all outgoing mail to the gateway, to be pasted there. */
+/** Generates the commands that make the internal mail server send all outgoing mail to the gateway. */
 import { isIPv6 } from 'node:net';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -8,7 +8,7 @@ interface Listener {
   readonly port: number;
 }
 
-/** Where the gateway takes mail from inside, as another machine dials it. */
+/** The gateway's internal listener, as another host addresses it. */
 export function internalListener({ receive, hostname }: Settings): Listener | null {
   const listener = receive.listeners.find(({ zone }) => zone === 'inside');
   if (!listener) return null;

@@ -1,4 +1,4 @@
-/** Talks to a mail server as `send` would, to see whether it answers, which TLS it has, and whose mail it takes. */
+/** Connects to a mail server as `send` would, to check that it responds, which TLS it offers and which recipients it accepts. */
 
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -6,7 +6,7 @@ import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Finding, found } from './findings.ts';
 
-const RESPONSE_TIMEOUT_MS = 15_000; // Exchange delays what it refuses by 5 s; somebody waits for it.
+const RESPONSE_TIMEOUT_MS = 15_000; // Exchange delays rejections by 5 s; a user is waiting.
 
 export interface Server {
   readonly host: string;
@@ -14,15 +14,15 @@ export interface Server {
   readonly tls: TlsLevel;
 }
 
-/** The gateway, by the name that it will have. */
+/** `hostname` is the name that the gateway will have. */
 export type ProbeOptions = Pick<Settings, 'hostname' | 'send'>;
 
 export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
 
 async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<ProbeSession> {
-  const { openProbeSession: openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
+  const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
   const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
-  return openQuestionSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
+  return openProbeSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 
 const causeOf = (error: unknown): string => (error as { reply?: string }).reply ?? (error as Error).message;
@@ -32,11 +32,11 @@ function unreached(server: Server, error: unknown): Finding {
   if (cause === 'ECONNREFUSED') return found('server-closed', name);
   if (cause === 'ENOTFOUND') return found('name-unknown', server.host);
   if (cause === 'EAI_AGAIN') return found('dns-silent', server.host, cause);
-  // Only a session has a kind of fault: the connection was there.
+  // Only session errors have a `kind`, so the connection succeeded.
   return found('kind' in (error as object) ? 'server-refuses' : 'server-silent', name, cause);
 }
 
-/** Null: a session of this level opens. */
+/** Resolves to null if a session can be opened at this TLS level. */
 const faultAt = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<unknown> =>
   open({ ...server, tls }, options).then(
     (session) => {
@@ -79,7 +79,7 @@ async function takes(
   }
 }
 
-/** No mail is sent. */
+/** Sends no mail. */
 export async function probeServer(
   server: Server,
   options: ProbeOptions,
@@ -93,7 +93,7 @@ export async function probeServer(
   return [...seen, ...taken];
 }
 
-/** `lines` begin with no dot. Null: the server has taken it; else why not. */
+/** Submits a message whose lines must not start with a dot. Returns null if it was accepted, otherwise the reason. */
 export async function handOver(
   server: Server,
   options: ProbeOptions,

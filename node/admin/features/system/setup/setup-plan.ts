@@ -1,4 +1,7 @@
-/** What the answers of the first run would change, in the log and in `sealgate.yaml`. Nothing is changed here. */
+/**
+ * Computes what the answers of the initial setup would change in the event log and in `sealgate.yaml`, without changing
+ * anything.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
@@ -31,7 +34,7 @@ const authorityName = (organization: string): string => `${organization} Mail CA
 function listeners(rows: readonly Row[], { mailServer, listen }: Answers): Row[] {
   const peers = mailServer && 'peers' in mailServer ? mailServer.peers : null;
   const wanted = {
-    // Nobody else may count as inside: without a mail server to name, it stays where it is.
+    // Only the mail server may count as internal. Without one, the listener keeps its address.
     inside: { ...(listen && { port: listen.insidePort }), ...(peers && { peers }) },
     outside: listen ? { address: listen.address, port: listen.outsidePort } : {},
   };
@@ -47,7 +50,7 @@ function listeners(rows: readonly Row[], { mailServer, listen }: Answers): Row[]
 
 function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains: readonly string[]): Row[] {
   const isFor = (domain: string) => (row: Row) => routeDomain(String(row.domain)) === domain;
-  // A route to the same server keeps what else it says, as its password.
+  // A route to the same server keeps its other fields, such as its password.
   const to = (domain: string, { host, port, tls }: Server): Row => {
     const same = rows.find((row) => isFor(domain)(row) && row.host === host);
     return { ...same, domain, host, port, tls };
@@ -55,7 +58,7 @@ function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains:
   const own = mailServer && 'host' in mailServer ? domains.map((domain) => to(domain, mailServer)) : [];
   const replaced = [...own.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
   const others = rows.filter((row) => !replaced.some((domain) => isFor(domain)(row)));
-  // The first row that fits counts: a route for one address stays in front of that for its domain.
+  // The first matching route wins, so routes for single addresses stay ahead of their domain's.
   const isAddress = (row: Row): boolean => routeDomain(String(row.domain))?.includes('@') === true;
   return [
     ...(own.length > 0
@@ -66,16 +69,16 @@ function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains:
 }
 
 interface Situation {
-  /** Of the file. */
+  /** The text of the settings file. */
   readonly text: string;
-  /** Those that the gateway will have. */
+  /** The domains that the gateway will have. */
   readonly domains: readonly string[];
-  /** A try-out opens no port to others: the mail that came would be lost. */
+  /** Demo mode opens no port to other hosts, because their mail would be lost. */
   readonly staysTryOut: boolean;
   readonly namesAuthority: boolean;
 }
 
-/** What the answers of the first run change in `sealgate.yaml`. Listeners and routes that they say nothing of stay. */
+/** The changes to `sealgate.yaml`. Listeners and routes that the answers do not mention are kept. */
 export function settingsFromAnswers(answers: Answers, situation: Situation): EntryChange[] {
   const { hostname, authority } = answers;
   const of = valuesOf(situation.text);
@@ -105,7 +108,7 @@ export async function presentAuthority(deps: ServiceDeps) {
   const { settings, layout } = deps;
   const root = await readAuthority(deps);
   const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
-  // In a cluster other gateways may have sent mail.
+  // In a cluster, other gateways may already have sent mail.
   const isUnknownOutside = settings.tryOut && !isWanted('peer', settings, layout);
   return {
     name: value(OID.commonName),
@@ -116,7 +119,7 @@ export async function presentAuthority(deps: ServiceDeps) {
   };
 }
 
-/** Throws AdminRefusal where the senders are none, or no patterns. */
+/** Throws AdminRefusal if the senders are missing or are not valid patterns. */
 export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleSet {
   if (book === 'board-and-hr' && always.length === 0)
     throw new AdminRefusal('malformed', 'Specify the senders whose mail is always encrypted.');
@@ -160,7 +163,7 @@ export async function planned(deps: ServiceDeps, answers: Answers, leaveTryOut: 
   const isExample = leavesTryOut && !own && root.organization === EXAMPLE.ca.organization;
 
   const text = refusing(() => settingsText(settings));
-  // Other domains of a working gateway may have other servers.
+  // A production gateway's other domains may have other servers.
   const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
   const draft = guardedDraft(settings, settingsFromAnswers(answers, situation));
 

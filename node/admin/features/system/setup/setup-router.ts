@@ -1,4 +1,7 @@
-/** Procedures of the first run. It touches what five roles share, so it is the administrator's; so are tests, which dial servers. */
+/**
+ * Procedures for the initial setup. They touch the areas of five roles, so only administrators may call them. The same
+ * applies to the tests, which connect to servers.
+ */
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';

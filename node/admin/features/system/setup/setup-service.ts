@@ -1,4 +1,4 @@
-/** The first run for the admin server. Domains and rules are changed through their own services, so that their checks hold. */
+/** The initial setup. Domains and rules are changed through their own services, so that their validation applies. */
 
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -38,7 +38,7 @@ interface SetupDeps extends ServiceDeps, CheckDeps {
   readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
 }
 
-/** As they are kept; what would be refused at the end is refused at its question. */
+/** Normalises the answers, and rejects invalid ones at their own step rather than at the end. */
 function checked(answers: Answers): Answers {
   const { hostname, domains, mailServer, authority, rules } = answers;
   if (hostname && !(isHostName(hostname) && hostname.includes('.')))
@@ -52,7 +52,7 @@ function checked(answers: Answers): Answers {
   return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
 }
 
-/** Each command of one request records its own events. */
+/** Each command needs its own request ID. */
 const again = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
 
 async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise<void> {
@@ -63,7 +63,7 @@ async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise
   await policy.publish({ version: draft === null ? version + 1 : version }, again(by));
 }
 
-/** Before the settings: no mail leaves by rules or with certificates that were about to be replaced. */
+/** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
 async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Actor): Promise<void> {
   if (book) await publish(deps, book, by);
   if (plan.authority !== null) {
@@ -104,7 +104,10 @@ export function setupService(deps: SetupDeps) {
     async decline(by: Actor) {
       await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
     },
-    /** Asks DNS and the servers that `answers` name; no mail is sent. `partner`: an address outside, for the next hop. */
+    /**
+     * Queries DNS and the servers named in `answers`, without sending mail. `partner` is an external address for
+     * testing the next hop.
+     */
     async check({
       answers,
       partner,
@@ -118,14 +121,14 @@ export function setupService(deps: SetupDeps) {
     },
     plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
       (await planned(deps, (await run()).answers, leaveTryOut)).plan,
-    /** Does what `plan` tells, the settings last. After a failure it may be called again, and does the rest. */
+    /** Applies the plan, the settings last. After a failure, calling it again completes the rest. */
     async apply({ leaveTryOut }: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome> {
       const all = await planned(deps, (await run()).answers, leaveTryOut);
       const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
       if (bad) throw new AdminRefusal('not-allowed', bad.text);
       return deps.taking.apply(all.draft, by, () => changeLog(deps, all, by));
     },
-    /** Hands it to the mail server of the sender's domain; in a try-out, to the gateway itself. */
+    /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
     sendTestMail: sendTestMail.bind(null, deps),
   };
 }
@@ -136,11 +139,11 @@ function firstServer(settings: Settings, sender: string): Server | null {
     return listener && { ...listener, tls: 'none' };
   }
   const row = rowFinder(settings.send.routes)(sender);
-  // The route for all others leads away: the mail would leave past the gateway.
+  // The default route leads outside, so the message would bypass the gateway.
   return row === null || row.domain === '*' || row.host.startsWith('mx:') ? null : row;
 }
 
-/** The test mail of the first run: it takes the way of all mail, so it begins at the own mail server. */
+/** Sends the setup's test message. It starts at the internal mail server, like all other mail. */
 async function sendTestMail(
   { settings, models }: ServiceDeps,
   input: { readonly sender: string; readonly recipient: string },

@@ -1,4 +1,4 @@
-/** The first run: answers that are kept, tests of them, what they would change, and a test mail. */
+/** The initial setup in the admin API: saved answers, their tests, the resulting plan and a test message. */
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
@@ -7,17 +7,20 @@ import type { Finding } from './findings.ts';
 
 export interface SetupState {
   readonly answers: Answers;
-  /** A try-out that nobody has set up by other means, or declined it for. */
+  /** Whether to offer the setup: in demo mode, unless it was declined or the gateway was configured another way. */
   readonly isOffered: boolean;
   readonly tryOut: boolean;
-  /** What the gateway runs with. */
+  /** The gateway's current host name. */
   readonly hostname: string;
   readonly domains: readonly string[];
-  /** `mayBeNamed`: the try-out's, which a new one can still replace. */
+  /** `mayBeNamed`: it is the demo CA and can still be replaced. */
   readonly authority: { readonly name: string; readonly mayBeNamed: boolean };
-  /** What makes the own mail server send to the gateway; null: in a try-out, and where it is no Postfix or Exchange. */
+  /**
+   * The commands that make the internal mail server send to the gateway. Null in demo mode, and for servers other than
+   * Postfix and Exchange.
+   */
   readonly lines: string | null;
-  /** Where the own mail server sends to, as `host:port`. */
+  /** The `host:port` that the internal mail server sends to. */
   readonly inside: string | null;
 }
 
@@ -25,18 +28,18 @@ export interface SetupPlan {
   readonly leavesTryOut: boolean;
   readonly settings: readonly ChangedEntry[];
   readonly addedDomains: readonly string[];
-  /** That of the try-out. */
+  /** The demo domain, if it is removed. */
   readonly removedDomains: readonly string[];
-  /** Name of the authority that replaces the present one. */
+  /** Name of the CA that replaces the current one. */
   readonly authority: string | null;
-  /** Replaces the rules in force. */
+  /** The template that replaces the published rules. */
   readonly book: RuleSetTemplate | null;
-  /** What is missing, or will not work. */
+  /** What is missing or will not work. */
   readonly findings: readonly Finding[];
 }
 
 export interface SentTestMail {
-  /** For the search in mails: this mail, or one that the operator writes instead, is no older. */
+  /** The start time for a search for this message, or for one that the operator sends instead. */
   readonly sinceMs: number;
   readonly finding: Finding;
 }

@@ -1,7 +1,8 @@
 /**
- * The drain of a gateway for its upgrade, by what operators use, too: a departure, or the run level `draining`.
+ * Drains a gateway for its upgrade with the same mechanisms that operators use: a departure, or the run level
+ * `draining`.
  *
- * It differs from an operator's by its actor, which is the gateway itself. An operator's is never ended here.
+ * Such a drain is recognised by its actor, which is the gateway itself. An operator's drain is never ended here.
  */
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -16,11 +17,11 @@ import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
-const OBEYED_MS = 2000; // A run level counts within a second.
+const OBEYED_MS = 2000; // A run level takes effect within a second.
 
 export type DrainDeps = ServiceDeps & { readonly others: Pick<OthersClient, 'drain'> };
 
-/** What a gateway does for an upgrade is recorded with the operator's reason. */
+/** The actor for a gateway's upgrade steps, which are recorded with the operator's reason. */
 export function byGateway({ models }: ServiceDeps, node: string): Actor {
   const { version = '', reason = '' } = models.upgrade.last ?? {};
   return {
@@ -31,7 +32,7 @@ export function byGateway({ models }: ServiceDeps, node: string): Actor {
   };
 }
 
-/** The departure that there is, by who has asked for it. */
+/** The current departure, keyed by who requested it. */
 export async function departureBy({
   models,
   ledger,
@@ -43,7 +44,7 @@ export async function departureBy({
   return started?.actor === `node/${departure.node}` ? { upgrade: departure } : { operator: departure };
 }
 
-/** Who has set a run level at which no mail is accepted; null: mail runs. */
+/** Who set a run level at which no mail is accepted; null if the gateway is running. */
 function pausedBy({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
   const set = readRunLevel(layout);
   if (set === null || set.level === 'running') return null;
@@ -59,7 +60,7 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
   async function handOver({ revision }: Upgrade): Promise<StepOutcome> {
     const isLeaving = (): boolean => deps.models.gateways.departure?.node === node;
     if (!isLeaving()) {
-      // Once for this step: an operator who calls it off is not overruled.
+      // One request ID per step, so that an operator's cancellation is not overridden.
       const by = { ...byGateway(deps, node), requestId: `upgrade/${node}/${revision}` };
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs } as const;
       await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
@@ -89,14 +90,14 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
   };
 }
 
-/** Calls off the departure of `node` if an upgrade has begun it and needs it no more. */
+/** Cancels the departure of `node` if an upgrade started it and no longer needs it. */
 export async function endHandOver(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
   if (deps.models.gateways.departure?.node !== node || keepsDrained(deps.models.upgrade.last, node)) return;
   if (!(await departureBy(deps)).upgrade) return;
   await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node, at: by.atMs }, by);
 }
 
-/** This gateway accepts mail again, unless the upgrade still needs it drained. */
+/** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */
 export async function endOwnDrain(deps: ServiceDeps, node: string): Promise<void> {
   await endHandOver(deps, node, byGateway(deps, node));
   if (pausedBy(deps) === 'upgrade' && !keepsDrained(deps.models.upgrade.last, node))

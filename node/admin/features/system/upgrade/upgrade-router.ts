@@ -1,11 +1,11 @@
-/** Procedures about a new version for all gateways. */
+/** Procedures for upgrading all gateways. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, 'a version such as 1.2.0');
 const withoutDrain = z.boolean().default(false);
-/** The default: a gateway has 150 seconds to stop, and then has to be unpacked and to start. */
+/** The default allows a gateway 150 seconds to stop, plus time to unpack and start. */
 const minutes = z.number().int().min(1).max(240).default(5);
 
 export const upgradeRouter = router({

@@ -1,4 +1,4 @@
-/** Upgrades for the admin server, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
+/** Upgrades in the admin server, and this gateway's part in them (node/host/upgrade/upgrade-job.ts). */
 
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
@@ -24,24 +24,24 @@ import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from '.
 import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
 
 export interface UpgradePlan {
-  /** The one that was asked for, else the newest on offer; empty: there is none. */
+  /** The requested version, or else the newest available; empty if there is none. */
   readonly version: string;
-  /** What all gateways that install by themselves can get, the newest last. */
+  /** The versions available to all gateways that install automatically, newest last. */
   readonly offers: readonly string[];
-  /** Those that do not run the version, in the order of their turns. */
+  /** The gateways that do not run this version yet, in upgrade order. */
   readonly turns: readonly {
     readonly name: string;
-    /** Its version now; empty: it does not answer. */
+    /** Its current version; empty if it does not respond. */
     readonly runs: string;
     readonly drain: DrainMode;
-    /** Somebody has to install the version on its machine, when its turn has come. */
+    /** Whether the version must be installed manually on its host when its turn comes. */
     readonly byHand: boolean;
-    /** It alone votes in its cluster: changes may have to wait while it restarts. */
+    /** Whether it is the cluster's only voter, so that changes may have to wait while it restarts. */
     readonly pausesChanges: boolean;
   }[];
-  /** Their names. They are upgraded by hand, afterwards. */
+  /** Names of the witnesses, which are upgraded manually afterwards. */
   readonly witnesses: readonly string[];
-  /** Why it cannot begin now, one sentence each. */
+  /** Why the upgrade cannot start now, one sentence each. */
   readonly obstacles: readonly string[];
 }
 
@@ -51,16 +51,16 @@ export interface UpgradeRow {
   readonly actor: string;
   readonly reason: string;
   readonly begunAtMs: number;
-  /** When its last step began, or when it stopped or ended. */
+  /** When its last step started, or when it stopped or finished. */
   readonly changedAtMs: number;
-  /** Names, in the order of their turns. */
+  /** Gateway names, in upgrade order. */
   readonly gateways: readonly string[];
-  /** So many of them are upgraded; `step` is that of the next. */
+  /** Number of gateways upgraded so far. `step` refers to the next one. */
   readonly done: number;
   readonly step: UpgradeStep;
-  /** Somebody has to install the version on the machine of that one. */
+  /** Whether the version must be installed manually on that gateway's host. */
   readonly byHand: boolean;
-  /** What its step waits for, or why it has stopped there: a sentence, or empty. */
+  /** What the step is waiting for, or why the upgrade stopped; may be empty. */
   readonly detail: string;
 }
 
@@ -68,22 +68,22 @@ export interface UpgradeStatus {
   /** The version of each gateway, as last reported. */
   readonly gateways: readonly { readonly name: string; readonly version: string }[];
   readonly witnesses: readonly string[];
-  /** The last one; null: there was none yet. */
+  /** The latest upgrade; null if there has been none. */
   readonly upgrade: UpgradeRow | null;
-  /** Gateways that run an older version than a complete upgrade has brought: they have joined since it was begun. */
+  /** Gateways older than the last completed upgrade's version, because they joined after it started. */
   readonly leftOut: readonly string[];
 }
 
-const TURN_MS = 3000; // The other one answers from memory.
+const TURN_MS = 3000; // The other gateway responds from memory.
 
 const question = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
 const turnAnswer = z.object({ waitsFor: z.string() });
 
 export interface Upgrades {
   readonly service: UpgradeService;
-  /** To another gateway's question; null: it is about something else. */
+  /** Handles another gateway's request. Returns null for requests of other kinds. */
   answer(request: unknown): Promise<unknown> | null;
-  /** Every few seconds. Rejects with the errors of the log. */
+  /** Call every few seconds. Rejects with the event log's errors. */
   look(): Promise<void>;
 }
 
@@ -95,7 +95,7 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
   const job = new UpgradeJob();
   let self: string | undefined;
 
-  /** Null: it does not answer. */
+  /** Resolves to null if the gateway does not respond. */
   async function waitOf(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
     const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-turn' }), TURN_MS);
@@ -113,7 +113,7 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
       if (models.upgrade.last === null) return;
       self ??= (await cluster.view()).self;
       const node = self;
-      const upgrade = models.upgrade.last; // Before the drain is ended: a step must not find that of an earlier try.
+      const upgrade = models.upgrade.last; // Read before ending the drain: a step must not see an earlier attempt's drain.
       await endOwnDrain(deps, node);
       await job.poll(upgrade, {
         ...{ ...looks, node, name: settings.node, version: VERSION, installer },
@@ -164,10 +164,10 @@ function upgradeService(
         upgrade: last && (await mapErrors(rowOf(last))),
       };
     },
-    /** Asks every gateway, and changes nothing. */
+    /** Queries every gateway and changes nothing. */
     plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
       planOf(await mapErrors(survey()), version, withoutDrain),
-    /** Records that it is wanted; the gateways do the steps. Rejects with the obstacles of its plan. */
+    /** Records the request; the gateways perform the steps. Rejects with the plan's obstacles, if any. */
     async begin(
       { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
       by: Actor,
@@ -183,15 +183,18 @@ function upgradeService(
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
       await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);
     },
-    /** After a fault: the gateway at which it has stopped tries again. */
+    /** Resumes after a failure, at the gateway where the upgrade stopped. */
     async goOn({ withoutDrain }: { withoutDrain: boolean }, by: Actor) {
       const members = (await mapErrors(cluster.view())).members.map(({ node }) => node);
       await record(deps, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
     },
-    /** What is installed stays, and an installation that runs is finished. A gateway that it has drained accepts mail again. */
+    /**
+     * Installed versions stay, and a running installation finishes. A gateway that was drained for the upgrade accepts
+     * mail again.
+     */
     async cancel(by: Actor) {
       await record(deps, { type: 'CallOffUpgrade', at: by.atMs }, by);
-      // A gateway ends its drain itself. One that is down cannot, and meanwhile no other one could be drained.
+      // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
       if (departure)
         await mapErrors(endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }));

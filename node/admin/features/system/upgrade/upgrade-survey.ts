@@ -1,4 +1,4 @@
-/** How the gateways are, for an upgrade: this one by its status, the others by their own word, through `peer`. */
+/** Collects the gateways' state for an upgrade: this one's from its status, and the others' through `peer`. */
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
@@ -12,7 +12,7 @@ import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
-const FACTS_MS = 30_000; // The other one asks apt.
+const FACTS_MS = 30_000; // The other gateway has to query apt.
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
@@ -26,7 +26,7 @@ export interface Surveyor {
   refusesMail(): Promise<string>;
 }
 
-/** Its calls reject as those of the ledger do. */
+/** Its methods reject with the ledger's errors. */
 export function surveyor(deps: SurveyDeps, port: StatusService, installer: Installer): Surveyor {
   const { cluster, ledger, others, settings } = deps;
 

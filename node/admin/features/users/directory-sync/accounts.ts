@@ -1,4 +1,4 @@
-/** What an entry of a directory says of the account behind a person. Pure. */
+/** Derives a user's account ID, name and state from a directory entry. Pure. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { idKey } from '#domain/users/aliases.ts';
@@ -8,12 +8,12 @@ import { accountKind } from '#node/admin/features/users/directory/account-kind.t
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 
 export interface Account {
-  /** Stays when name, address and place in the directory change. */
+  /** Stable across changes of name, address and DN. */
   readonly id: string;
   readonly name: string;
 }
 
-/** What `isDisabled` looks at. */
+/** The attributes that `isDisabled` reads. */
 export const STATE_ATTRIBUTES = [
   'userAccountControl',
   'accountExpires',
@@ -23,10 +23,10 @@ export const STATE_ATTRIBUTES = [
 ];
 
 const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in [MS-ADTS].
-const LOCKED_FOR_GOOD = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is that of wrong passwords.
+const LOCKED_FOR_GOOD = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is a password lockout.
 const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
 const WINDOWS_TICKS_PER_MS = 10_000;
-const NAME_CHARACTERS_MAX = 64; // As domain/users/person.ts has it: it goes into certificates.
+const NAME_CHARACTERS_MAX = 64; // The limit of domain/users/person.ts, since the name goes into certificates.
 
 const firstOf = ({ attributes }: DirectoryEntry, name: string): Buffer =>
   Buffer.from(attributes[name]?.[0] ?? []);
@@ -41,11 +41,11 @@ export function accountOf(entry: DirectoryEntry): Account {
   };
 }
 
-/** Switched off, locked by an administrator, or expired. */
+/** Whether the account is disabled, locked by an administrator or expired. */
 export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
   if (accountKind(entry) === 'shared') return false;
   const text = (name: string): string => textOf(entry, name);
-  // Never is 0 or 2^63-1 in the first ([MS-ADA1] 2.1), 0 or -1 in the second (shadow(5)).
+  // "Never" is 0 or 2^63-1 for accountExpires ([MS-ADA1] 2.1), and 0 or -1 for shadowExpire (shadow(5)).
   const [ticks, days] = [Number(text('accountexpires')), Number(text('shadowexpire'))];
   return (
     (Number(text('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
@@ -58,17 +58,17 @@ export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
 
 export type EntriesByName = ReadonlyMap<string, DirectoryEntry>;
 
-/** By what lists know the entry by (`also` of a person). */
+/** Indexes entries by the key that lists use for them (a user's `also`). */
 export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName =>
   new Map(entries.map((entry) => [entryKey(oneLine(entry.dn)), entry]));
 
-/** Those that the person is made of. People may choose the name that is shown: that of another's entry does not make it theirs. */
+/** The entries that make up a user. Users can choose their display name, so matching another entry's name is not enough. */
 export function entriesOf({ name, also }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
   const named = also.flatMap((item) => byName.get(item) ?? []);
   return named.length < 2 ? named : named.filter((entry) => addressesOf(entry).includes(entryKey(name)));
 }
 
-/** By them lists know the person again under another address. A place in the directory is none: it may go to somebody else. */
+/** Adds the account IDs by which lists recognise a user after an address change. A DN is not used, since it may be reassigned. */
 export function withIds(person: ListEntry, byName: EntriesByName): ListEntry {
   const ids = entriesOf(person, byName).flatMap((entry) => {
     const { id } = accountOf(entry);
@@ -77,7 +77,7 @@ export function withIds(person: ListEntry, byName: EntriesByName): ListEntry {
   return { ...person, also: [...person.also, ...new Set(ids)] };
 }
 
-/** As in a list: the name to sign in with is an address only where there is no other. */
+/** As in lists, the userPrincipalName counts as an address only if there is no other. */
 export function addressesOf({ attributes }: DirectoryEntry): readonly string[] {
   const { mail = [], proxyaddresses = [], userprincipalname = [] } = attributes;
   const read = (values: readonly Uint8Array[]): readonly string[] =>

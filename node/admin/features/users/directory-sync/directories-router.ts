@@ -1,4 +1,4 @@
-/** Procedures about directories that the gateway reads by itself. */
+/** Procedures for directories that the gateway synchronises automatically. */
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
@@ -18,12 +18,12 @@ export const directoriesRouter = router({
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.directories.remove)),
 
-  /** Changes nothing here, but signs in at the servers. */
+  /** Changes nothing, but is a mutation because it binds to the servers. */
   test: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: directorySchema }))
     .mutation(({ ctx, input }) => ctx.services.directories.test(input)),
 
-  /** As `test`. */
+  /** A mutation for the same reason as `test`. */
   preview: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.services.directories.preview(input)),

@@ -1,4 +1,7 @@
-/** Directories that the gateway reads by itself, from the read models; changes by their deciders, passwords by way of `keys`. */
+/**
+ * Reads synchronised directories from the read models and changes them through their deciders. Passwords are encrypted
+ * by `keys`.
+ */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
@@ -39,7 +42,7 @@ export function directoriesService(deps: Deps) {
     return { ...settings, user: { dn, password: token } };
   }
 
-  /** A password is never sent to another server than those that it was typed for, nor in another way. */
+  /** A stored password is reused only for the servers and connection settings that it was entered for. */
   function knownPassword({ name, servers, follow, startTls, authority }: DirectorySettings): string {
     const known = models.directories.named(name)?.settings;
     const isSame = known?.startTls === startTls && known.authority === authority;
@@ -56,7 +59,7 @@ export function directoriesService(deps: Deps) {
   async function tellSilence(name: string, detail: string, by: Actor): Promise<void> {
     const known = models.directories.named(name);
     if (!known?.isStarted) return;
-    // Another gateway of the cluster may have read it since this one did.
+    // Another gateway may have synchronised it more recently than this one.
     const since = Math.max(readings.lastMs(name) ?? 0, nowMs() - known.settings.everyMinutes * MINUTE_MS);
     await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, by);
   }
@@ -79,7 +82,7 @@ export function directoriesService(deps: Deps) {
         };
       });
     },
-    /** Password in clear; an empty one leaves that of the directory with this name, for the same servers. */
+    /** The password is in plaintext. An empty one keeps this directory's stored password, for the same servers. */
     async set({ settings }: { settings: DirectorySettings }, by: Actor) {
       const isByTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && isByTls))
@@ -93,19 +96,19 @@ export function directoriesService(deps: Deps) {
         by,
       );
     },
-    /** Lists, people and their seats stay. */
+    /** Its lists, users and seats are kept. */
     async remove({ name }: { name: string }, by: Actor) {
       if (models.directories.named(name) === null) throw refusal('no-such-directory');
       await publishCondition(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
     },
-    /** Nothing is recorded; the directory need not be set yet. */
+    /** Records nothing. The directory need not be saved yet. */
     test: async ({ settings }: { settings: DirectorySettings }) => testServers(deps, await sealed(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
       const plan = await readings.inTurn(() => planned(deps, name));
       if ('failure' in plan) throw silence(causeOf(plan.failure));
       return plan.preview;
     },
-    /** `confirmed`: the operator has seen the difference; needed the first time, and where it is halted. */
+    /** `confirmed` means that the operator has reviewed the preview. It is required for the first sync and after a halt. */
     sync: ({ name, confirmed }: { name: string; confirmed: boolean }, by: Actor): Promise<SyncPreview> =>
       readings.inTurn(async () => {
         const end = await synchronise(deps, name, confirmed, by);

@@ -1,4 +1,4 @@
-/** Directories that the gateway reads by itself, for the admin server: set, tried, looked at, and read now. */
+/** Synchronised directories in the admin API: configuration, test, preview and sync. */
 import type { DirectoryCondition, DirectorySettings, HaltReason } from '#domain/users/directories.ts';
 import type {
   CertificatesPreview,
@@ -7,25 +7,25 @@ import type {
 } from '#node/admin/features/users/directory/directory-types.ts';
 
 export interface DirectoryRow {
-  /** The password of its user is left out. */
+  /** The bind password is omitted. */
   readonly settings: DirectorySettings;
-  /** False: an operator has to look at what it changes, and let it (`sync` with `confirmed`). */
+  /** False until an operator has previewed and applied the first sync (`sync` with `confirmed`). */
   readonly isStarted: boolean;
-  /** `well`, `silent` since when and why, or `halted` until an operator has looked at it. */
+  /** `well`; `silent` (unreachable), with time and cause; or `halted` until an operator reviews the changes. */
   readonly condition: DirectoryCondition;
-  /** Unreachable for longer than the configured limit. */
+  /** Whether it has been unreachable for longer than the configured limit. */
   readonly isStale: boolean;
-  /** People with a seat that the directory answers for. */
+  /** Number of seats that this directory manages. */
   readonly seats: number;
-  /** Read last, by this gateway since it was started; of a cluster only one reads. */
+  /** When this gateway last read it since starting. In a cluster, only one gateway reads it. */
   readonly readAtMs: number | null;
 }
 
-/** How far a server was reached: each of these has its own next step. */
+/** The result of testing a server. Each value has its own remedy. */
 export type ServerFinding =
   | 'well'
   | 'no-such-name'
-  | 'not-allowed' // a private address that `fetch.allowPrivate` does not have
+  | 'not-allowed' // A private address that is not in `fetch.allowPrivate`.
   | 'no-connection'
   | 'certificate'
   | 'sign-in'
@@ -36,77 +36,77 @@ export type ServerFinding =
 export interface ServerTest {
   readonly server: string;
   readonly finding: ServerFinding;
-  /** In the words of who refused it; empty when all is well. */
+  /** The original error text; empty on success. */
   readonly detail: string;
 }
 
 export interface DirectoryTest {
-  /** All of them, also behind the first one that answers. */
+  /** All servers, including those after the first one that responds. */
   readonly servers: readonly ServerTest[];
-  /** Some of them, of the first server where all is well; `isDisabled`: the account is. */
+  /** A sample of users from the first working server. `isDisabled` refers to the account. */
   readonly people: readonly { readonly address: string; readonly isDisabled: boolean }[];
   readonly groups: readonly string[];
-  /** Other servers that it refers to for more people, and that are not asked (`follow`). */
+  /** Referrals to other servers that are not followed (see `follow`). */
   readonly notAsked: readonly string[];
 }
 
 export interface SeatsPreview {
-  /** Who has or gets a seat by the directory. */
+  /** Number of users who have or will get a seat from this directory. */
   readonly size: number;
   readonly given: Some<string>;
-  /** They have left, or their groups, or their accounts are disabled. */
+  /** Users who have left the directory or their groups, or whose accounts are disabled. */
   readonly retired: Some<string>;
   readonly renamed: Some<{ readonly from: string; readonly to: string }>;
-  /** In a group with seats, but added or removed by an operator, whose word counts. */
+  /** Users in a seat group whom an operator added or removed manually, which takes precedence. */
   readonly operators: Some<string>;
-  /** In none of our mail domains. */
+  /** Number of users outside our mail domains. */
   readonly strangers: number;
-  /** Groups with seats that nobody is in: they may be written in another way. */
+  /** Seat groups without members, whose names may be misspelt. */
   readonly emptyGroups: readonly string[];
 }
 
-/** `other-address`: it names none of the person's own, or its key is known as somebody else's. */
+/** `other-address`: it contains none of the user's addresses, or its key is known to belong to someone else. */
 export type WhyPassedOver =
   | 'other-address'
-  | 'shared-address' // another entry has the same main address, and one that this entry lacks
+  | 'shared-address' // Another entry has the same primary address and one that this entry lacks.
   | 'no-encryption'
   | 'expired'
   | 'distrusted'
   | 'weak-key'
   | 'unreadable';
 
-/** A certificate in the entry of this person that is not used. */
+/** A certificate in a user's entry that is not used. */
 export interface PassedOver {
   readonly address: string;
   readonly why: WhyPassedOver;
 }
 
-/** Certificates of people's own mail programs; those of the gateway are in no count. */
+/** Certificates of users' own mail clients. The gateway's certificates are not counted. */
 export interface ClientCertificatesPreview {
-  /** People who have one afterwards. */
+  /** Number of users who have one after the sync. */
   readonly size: number;
-  /** Who gets a first one, or others than before. */
+  /** Users whose certificates are new or changed. */
   readonly taken: Some<string>;
-  /** Who has none any more. */
+  /** Users who no longer have one. */
   readonly gone: Some<string>;
   readonly passedOver: Some<PassedOver>;
 }
 
-/** What reading the directory would change now, or has changed. */
+/** What a sync would change, or has changed. */
 export interface SyncPreview {
   readonly name: string;
   readonly isStarted: boolean;
   readonly people: ImportPreview;
-  /** Null: there are no groups. */
+  /** Null if there are no groups. */
   readonly groups: ImportPreview | null;
-  /** Null: the directory gives no seats. */
+  /** Null if the directory does not manage seats. */
   readonly seats: SeatsPreview | null;
-  /** Null: none are read, and none were. */
+  /** Null if client certificates are not read and none were read before. */
   readonly certificates: ClientCertificatesPreview | null;
-  /** Certificates of the gateway in the directory; null: none are written there. */
+  /** The gateway's certificates in the directory; null if publishing is off. */
   readonly published: CertificatesPreview | null;
-  /** As in `DirectoryTest`. */
+  /** Referrals to other servers that are not followed. */
   readonly notAsked: readonly string[];
-  /** Not empty: only an operator can let it happen. */
+  /** If not empty, the sync needs an operator's confirmation. */
   readonly halts: readonly HaltReason[];
 }

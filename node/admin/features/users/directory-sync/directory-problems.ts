@@ -1,4 +1,4 @@
-/** Directories that somebody has to see to. Pure. */
+/** Finds directories that need attention. Pure. */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Directory, endsRule } from '#domain/users/directories.ts';
@@ -12,12 +12,12 @@ export interface DirectoryConcern {
     | 'directory-stale'
     | 'directory-unwritten';
   readonly name: string;
-  /** Why it is silent or takes no certificates, or what would vanish. */
+  /** Why it is unreachable or rejects certificates, or what a sync would remove. */
   readonly why: string;
   readonly hours: number;
 }
 
-/** Nothing is taken away then: people go on as they were known last. */
+/** Nothing is removed when a directory is stale: users keep their last known state. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
   condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // legacy name
 

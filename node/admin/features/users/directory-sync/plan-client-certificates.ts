@@ -1,7 +1,8 @@
 /**
- * Which certificates in the entries of a directory are those of our people's own mail programs, and what that changes. Changes nothing.
+ * Determines which certificates in directory entries belong to users' own mail clients, and what that would change.
+ * Changes nothing.
  *
- * People may write into their own entries, so nothing there is believed about anybody else.
+ * Users may be able to write to their own entries, so an entry is never trusted about anyone else.
  */
 import { createHash } from 'node:crypto';
 import type { CertificateFacts } from '#domain/pki/certificates/certificate.ts';
@@ -21,18 +22,18 @@ import { addressesOf, type EntriesByName, entriesOf, isDisabled } from './accoun
 import type { PassedOver, WhyPassedOver } from './directories-types.ts';
 
 const VALUE_BYTES_MAX = 64 * 1024; // A signed message with a chain of post-quantum certificates.
-const CERTIFICATE_BYTES_MAX = 16 * 1024; // The log keeps it for ever.
-const VALUES_MAX = 50; // Of one attribute; a certificate a year for a working life.
+const CERTIFICATE_BYTES_MAX = 16 * 1024; // The event log keeps it forever.
+const VALUES_MAX = 50; // Per attribute; one certificate a year for a whole career.
 
 type Models = Pick<ReadModels, 'authorities' | 'certificates' | 'ownKeys' | 'people'>;
 
 export interface CertificateSources {
   readonly models: Models;
-  /** Those that have certificates. */
+  /** The entries that have certificates. */
   readonly entries: readonly DirectoryEntry[];
-  /** All, without certificates. */
+  /** All entries, without their certificates. */
   readonly accounts: EntriesByName;
-  /** The list of people, and all lists, as this reading leaves them. */
+  /** The user list after this sync; `lists` covers all lists. */
   readonly people: ReadonlyMap<string, ListEntry>;
   readonly lists: Pick<DirectoryProjection, 'personOf'>;
   readonly before: ReadonlyMap<string, readonly string[]>;
@@ -40,20 +41,20 @@ export interface CertificateSources {
 }
 
 export interface ClientCertificatesPlan {
-  /** Certificates that the store does not have yet. */
+  /** Certificates that are not stored yet. */
   readonly unknown: readonly CertificateFacts[];
   readonly changes: readonly Holder[];
-  /** People with a certificate, before and afterwards. */
+  /** Number of users with a certificate before the sync; `size` is the number after it. */
   readonly sizeBefore: number;
   readonly size: number;
-  /** Who has none any more, although one has not ended yet. */
+  /** Number of users who lose all certificates although one was still valid. */
   readonly vanished: number;
   readonly passedOver: readonly PassedOver[];
 }
 
 interface Found {
   readonly facts: CertificateFacts;
-  /** Null: it was taken before, and is not read again. */
+  /** Null if it was accepted earlier and is not parsed again. */
   readonly read: X509Certificate | null;
 }
 
@@ -62,7 +63,7 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const after = new Map<string, readonly string[]>();
   const unknown = new Map<string, CertificateFacts>();
   const passedOver: PassedOver[] = [];
-  // What was taken before is as good as it was, unless its authority may have been refused since.
+  // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
   const checked = models.certificates.authorities().some(isRefused) ? null : before;
   for (const [address, { own: entries, shared }] of entriesByPerson(sources)) {
     for (const { name, entry } of shared)
@@ -102,11 +103,11 @@ const isOfProgram = (models: Models, { facts }: Found): boolean =>
 
 interface PersonEntries {
   readonly own: readonly DirectoryEntry[];
-  /** Those that do not count; `name`: an address that no other one has, or else the main one. */
+  /** Entries that are ignored. `name` is an address unique to the entry, or else the primary one. */
   readonly shared: readonly { readonly name: string; readonly entry: DirectoryEntry }[];
 }
 
-/** Of people in our mail domains whose accounts are in use, by their main addresses. */
+/** The entries of active users in our mail domains, by primary address. */
 function entriesByPerson({
   models,
   entries,
@@ -134,14 +135,20 @@ function entriesByPerson({
   return found;
 }
 
-/** Entries with one main address, as that of a team, are one person in the list: none gets the mail to an address that it lacks. */
+/**
+ * Entries that share a primary address, such as a team's, are one user in the list. Only an entry with all of their
+ * addresses counts, so that none gets mail for an address that it lacks.
+ */
 function withAllAddresses(entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
   if (entries.length < 2) return entries;
   const { size } = new Set(entries.flatMap(addressesOf));
   return entries.filter((entry) => new Set(addressesOf(entry)).size === size);
 }
 
-/** Each once; null for a value that cannot be read. `userSMIMECertificate` has a signed message with a chain (RFC 2798 §2.8). */
+/**
+ * The distinct certificates, with null for an unreadable value. `userSMIMECertificate` holds a signed message with a
+ * chain (RFC 2798 §2.8).
+ */
 function certificatesIn(
   { certificates }: Models,
   entries: readonly DirectoryEntry[],
@@ -171,11 +178,11 @@ function readable(value: Uint8Array): X509Certificate[] {
   try {
     return certificatesInFile(value).filter(({ der }) => der.length <= CERTIFICATE_BYTES_MAX);
   } catch {
-    return []; // One entry does not stop the reading of all others.
+    return []; // One bad entry must not stop the sync.
   }
 }
 
-/** The gateway holds its private key: it has published it there itself, or somebody has had that key certified again. */
+/** Whether the gateway holds its private key, because it published the certificate or someone had that key recertified. */
 const isOurs = (models: Models, facts: CertificateFacts): boolean =>
   ownKeyFor(models, facts) !== null ||
   models.certificates.ofKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);

@@ -1,4 +1,4 @@
-/** Who gets a seat by a directory, who loses it, and who has another address. Pure. */
+/** Determines which users gain or lose a seat through a directory, and whose address changes. Pure. */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
@@ -13,17 +13,17 @@ export type SeatChange =
       readonly address: string;
       readonly before: string;
       readonly account: Account;
-      /** The seat at the new address is a matter of operators, or of another directory: it stays as it is. */
+      /** The seat at the new address is managed by operators or another directory, and is left unchanged. */
       readonly isOthers: boolean;
     }
   | { readonly kind: 'retire'; readonly address: string };
 
 export interface SeatsPlan {
   readonly changes: readonly SeatChange[];
-  /** Seats that the directory answers for, before and afterwards. */
+  /** Seats managed by this directory before the sync; `size` is the number after it. */
   readonly sizeBefore: number;
   readonly size: number;
-  /** Whose seat is a matter of operators. */
+  /** Users whose seat is managed by operators. */
   readonly operators: readonly string[];
   readonly strangers: number;
 }
@@ -39,7 +39,7 @@ export interface SeatSources {
   readonly people: ReadonlyMap<string, ListEntry>;
   readonly accounts: EntriesByName;
   readonly atMs: number;
-  /** Whether an entry of `people` is in a group that has seats. */
+  /** Whether an entry of `people` is in a seat group. */
   readonly isChosen: (key: string) => boolean;
 }
 
@@ -63,7 +63,7 @@ export function planSeats(sources: SeatSources): SeatsPlan {
     }
   }
   for (const [id, { address }] of held) {
-    // An account that was deleted and made again has another id.
+    // An account that was deleted and recreated has a new ID.
     if (!wanted.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
   }
   return { changes, sizeBefore: held.size, size, operators, strangers };
@@ -86,7 +86,7 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
       strangers += 1;
       continue;
     }
-    // Several accounts may have one address, in any order: it stays with the one that has the seat.
+    // Several accounts may share an address, in any order. It stays with the one that has the seat.
     const state = models.people.stateOf(addressKey(address));
     const holder = known.find(({ id }) => state.status === 'enrolled' && state.link?.id === id);
     const isMain = address === name;
@@ -97,7 +97,7 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
   return { wanted: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
 }
 
-/** Null: all is as it should be. */
+/** Returns null if nothing needs to change. */
 function changeFor(
   sources: SeatSources,
   wanted: Wanted,
@@ -116,7 +116,7 @@ function changeFor(
   const { link } = state;
   const isOperators = link === undefined && models.people.person(addressKey(address))?.byOperator;
   if (link === null || (isOperators && !settings.seats?.takesOver)) return 'operators';
-  // Another directory answers for the person, as long as it is there.
+  // Another directory manages this user for as long as that directory exists.
   const isElsewhere = link && link.directory !== directoryKey(settings.name);
   return isElsewhere && models.directories.named(link.directory)
     ? 'operators'

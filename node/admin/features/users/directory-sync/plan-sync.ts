@@ -1,4 +1,4 @@
-/** What a directory, as it was read, would change: the lists that rules ask, and who has a seat. Changes nothing. */
+/** Determines what a directory's contents would change in the lists that rules use and in the seats. Changes nothing. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { referencedGroups } from '#domain/policy/referenced-groups.ts';
@@ -27,34 +27,37 @@ import { type PublishingPlan, planPublishing } from './publishing.ts';
 import type { FoundEntries } from './read-entries.ts';
 
 interface Sources {
-  /** Groups with seats that nobody is in afterwards. */
+  /** Seat groups that have no members after the sync. */
   readonly empty: readonly string[];
   readonly found: readonly DirectoryEntry[];
-  /** Keys of the people before, and of the groups of each. */
+  /** The keys of the users before the sync; `before` gives each one's groups. */
   readonly people: readonly string[];
   readonly before: (key: string) => ReadonlySet<string>;
-  /** People who lose their seats by a file of groups: what it had before its last import is not known. */
+  /** Number of users who lose their seats through a groups file, whose earlier contents are unknown. */
   readonly unfiled: number;
 }
 
-/** Groups with seats that are not found any more. However small: their people have not left, the group has another name or place. Pure. */
+/**
+ * Seat groups that can no longer be found. These halt the sync however small they are, because the group was probably
+ * renamed or moved. Pure.
+ */
 function lostGroups({ empty, found, people, before, unfiled }: Sources): HaltReason[] {
   return empty.map(entryKey).flatMap((name): HaltReason[] => {
     const named = found.filter(({ dn }) => entryKey(commonName(dn)) === name);
-    // Its last member has left. One with strangers in it may be a namesake.
+    // The group exists and its last member has left. A group with unknown members may merely share the name.
     if (named.length > 0 && named.every(hasNoMember)) return [];
     const had = people.filter((key) => before(key).has(name)).length || unfiled;
     return had === 0 ? [] : [{ what: 'group', name, before: had, after: 0 }];
   });
 }
 
-/** A `groupOfNames` must have one: the empty name stands in for it. */
+/** A `groupOfNames` must have a member, so the empty DN serves as a placeholder. */
 const hasNoMember = ({
   attributes: { member = [], uniquemember = [], memberuid = [] },
 }: DirectoryEntry): boolean => [...member, ...uniquemember, ...memberuid].every(({ length }) => length === 0);
 
-const FIRST = 20; // Enough to see what it is about.
-const FEW = 2; // Two people may leave a small company, or a small group, on one day.
+const FIRST = 20; // Enough for a preview.
+const FEW = 2; // Two users may leave a small company or group on the same day.
 
 export interface SyncPlan {
   readonly people: PlannedImport;
@@ -91,7 +94,7 @@ export function planSync(
   const known = read.entries.map((person) => withIds(person, accounts));
   const entries = withGroupsOfFormerAddresses(models, settings, known, accounts);
   const people = planList(models, { ...read, entries }, { list: peopleList, isPartial: false });
-  // Members of groups are people whom the same reading has brought.
+  // Group members are resolved against the users from this same sync.
   const directory = people.later;
   const groups = planGroups({ directory, policy: models.policy }, settings, found);
   const groupsBefore = models.directory.list(groupsList)?.entries ?? NOBODY;
@@ -144,7 +147,7 @@ export function planSync(
   return { people, groups, seats, certificates, publishing, preview };
 }
 
-/** Null: the directory has no groups, and the list is not its own: what a file has brought stays, and counts. */
+/** Returns null if the directory has no groups and does not own the list, so that an imported file stays in effect. */
 function planGroups(
   models: Pick<ReadModels, 'directory' | 'policy'>,
   { name, groupsList: list }: DirectorySettings,
@@ -152,7 +155,7 @@ function planGroups(
 ): PlannedImport | null {
   const { directory } = models;
   const rows = tableOf(found.groups, 'groups', [], directory);
-  // Groups without a known member say nothing.
+  // Groups without a known member carry no information.
   const hasGroups = rows[0]?.cells.includes('member');
   const known = directory.list(list);
   if (!hasGroups && (known?.directory !== directoryKey(name) || known.entries.size === 0)) return null;
@@ -176,7 +179,7 @@ function emptyOf(
 const isMany = (lost: number, size: number, { vanishPercentMax }: DirectorySettings): boolean =>
   lost > (vanishPercentMax === 0 ? 0 : Math.max(FEW, (size * vanishPercentMax) / 100));
 
-/** People who are gone, or lose an attribute: the user of the gateway may not read it any more. */
+/** Halts if many users disappear or lose an attribute, which suggests that the bind user has lost read access. */
 function vanishing(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
   const poorer = change.changed.filter(({ name, attributes }) =>
     Object.keys(before.get(entryKey(name))?.attributes ?? {}).some(
@@ -190,7 +193,7 @@ function vanishing(settings: DirectorySettings, { before, after, change }: Plann
   ];
 }
 
-/** Groups that rules ask about, or that have seats; nobody minds if another one is dissolved. */
+/** Halts if a group loses many members. Only groups that rules use or that grant seats are checked. */
 function emptier(
   { policy }: ReadModels,
   settings: DirectorySettings,
@@ -223,7 +226,7 @@ function unseated(settings: DirectorySettings, { changes, sizeBefore }: SeatsPla
   return [{ what: 'seats', name: settings.name, before: sizeBefore, after: sizeBefore - retired }];
 }
 
-/** Their mail may be delivered in clear then. */
+/** Halts if many users lose their certificates, since their mail might then be delivered unencrypted. */
 function uncertified(
   settings: DirectorySettings,
   { vanished, sizeBefore }: ClientCertificatesPlan,
@@ -262,8 +265,9 @@ function certificatesPreview({
 }
 
 /**
- * People, with the groups that the file has for an address that nobody has any more, and at which their account has or had its seat.
- * They go into the list, so that rules find them, too: with the seat alone, the mail would leave without what the groups ask for.
+ * Gives users the groups that the file lists for a now unused address at which their account has or had its seat. The
+ * groups go into the list so that rules see them; otherwise mail would leave without the protection that those groups
+ * require.
  */
 function withGroupsOfFormerAddresses(
   models: Pick<ReadModels, 'directory' | 'people'>,
@@ -292,9 +296,10 @@ function withGroupsOfFormerAddresses(
   });
 }
 
-/** Who is in which group, by way of other groups, too: each group is followed upwards once, however many are in it. Pure. */
-
-/** Keys of all groups of an entry of `people`; `groups`: members, with the groups that they are in. */
+/**
+ * Returns a lookup of all of a user's groups, including nested ones. Each group is followed upwards only once. `groups`
+ * maps members to their direct groups. Pure.
+ */
 function membershipOf(
   people: Entries,
   groups: Entries,
@@ -311,7 +316,7 @@ function membershipOf(
   };
   return (key) => {
     const person = people.get(key);
-    // As for rules: a file may name the person by an address that is not the main one any more.
+    // As in rules, a file may name the user by an address that is no longer the primary one.
     const others = (person?.also ?? [])
       .map(entryKey)
       .filter((item) => item.includes('@') && groups.has(item) && lists.personOf(item) === key);

@@ -1,4 +1,4 @@
-/** The gateway's certificates are written into a directory at each reading, with the user that reads it. */
+/** Publishes the gateway's certificates to a directory on each sync, using the same bind user. */
 import type { DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
 import type { CertificatesPreview } from '#node/admin/features/users/directory/directory-types.ts';
 import {
@@ -18,11 +18,11 @@ export type PublishingDeps = ServiceDeps &
 
 export interface PublishingPlan extends CertificatesPlan {
   readonly settings: DirectorySettings;
-  /** The one that was read: another one may not have the same entries yet. */
+  /** The server that was read, since another may not have the same entries yet. */
   readonly server: string;
 }
 
-/** Null: nothing is published there. */
+/** Returns null if publishing is off. */
 export function planPublishing(
   models: ReadModels,
   settings: DirectorySettings,
@@ -38,7 +38,7 @@ export function planPublishing(
   return { ...planCertificates(models, entries, settings.publishes === 'outlook', atMs), settings, server };
 }
 
-/** Never rejects: people and seats are up to date, whatever becomes of this. */
+/** Never rejects, because users and seats are already up to date whatever happens here. */
 export async function publish(
   deps: PublishingDeps,
   plan: PublishingPlan,
@@ -53,7 +53,7 @@ export async function publish(
   }
 }
 
-/** Of a directory that was read, and is not halted. */
+/** The condition of a directory after a sync that was not halted. */
 export function conditionAfter({ published, groups }: SyncPreview): DirectoryCondition {
   const [first] = published?.refused.first ?? [];
   const doubts = groups?.problems.count ?? 0;

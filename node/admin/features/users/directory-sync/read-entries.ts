@@ -1,4 +1,4 @@
-/** Everybody in a directory of the company and its groups, from the first of its servers that answers. */
+/** Reads all users and groups from the first of a directory's servers that responds. */
 
 import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
@@ -14,19 +14,18 @@ import { domainAbove } from '#node/platform/fetch/directory-base.ts';
 import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { STATE_ATTRIBUTES } from './accounts.ts';
 
-/**
- * Groups outside the place of the people, beside those below it. Pure.
- *
- * Lists know a group by its name, and another branch may have a `Board`, too. The groups above that one get its members instead of its
- * name: otherwise our own board would be in them.
- */
 const keyOf = (dn: string): string => entryKey(normaliseDn(dn));
 const nameOf = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));
 const textsOf = ({ attributes }: DirectoryEntry, ...names: readonly string[]): string[] =>
   names.flatMap((name) => attributes[name] ?? []).map((value) => Buffer.from(value).toString('utf8'));
 const valuesOf = (texts: readonly string[]): Uint8Array[] => texts.map((text) => Buffer.from(text));
 
-/** `domain`: all groups, those `below` the place included. */
+/**
+ * Combines the groups `below` the users' base DN with the others in `domain`. Pure.
+ *
+ * Lists identify a group by name, and another branch may also have a `Board`. The parents of such a group get its
+ * members instead of its name; otherwise our own board would appear to be in them.
+ */
 function withExternalGroups(
   below: readonly DirectoryEntry[],
   domain: readonly DirectoryEntry[],
@@ -59,7 +58,7 @@ function withExternalGroups(
         parts.add(namesake);
     if (parts.size === 1 && !namesakes.has(keyOf(dn))) return group;
     const members = new Set([...parts].flatMap(membersOf).filter((item) => !namesakes.has(keyOf(item))));
-    // A group above that was not read has no members by which it could be reached.
+    // Keep a parent group that was not read, since it has no member list through which it could be reached.
     const above = textsOf(group, 'memberof').filter(
       (item) => !namesakes.has(keyOf(dn)) || !read.has(keyOf(item)),
     );
@@ -78,22 +77,22 @@ export interface ReadingPorts {
 }
 
 export interface FoundEntries {
-  /** The one that has answered. */
+  /** The server that responded. */
   readonly server: string;
   readonly people: readonly DirectoryEntry[];
   readonly groups: readonly DirectoryEntry[];
-  /** Entries with their certificates; none where the settings do not ask for them. */
+  /** Entries with their certificates; empty unless the settings need them. */
   readonly certificates: readonly DirectoryEntry[];
-  /** Other servers that it refers to for more, and that the settings do not name. */
+  /** Referrals to servers that the settings do not list. */
   readonly notAsked: readonly string[];
 }
 
-/** Who the person is, whatever the name; and whether the account is in use. */
+/** The attributes that give an account's stable ID and its state. */
 const ACCOUNT_ATTRIBUTES = ['objectGUID', 'entryUUID', ...STATE_ATTRIBUTES];
 
-const ALIVE_MS = 10_000; // A dead domain controller does not use up the time of the next one.
+const ALIVE_MS = 10_000; // A short check, so that a dead domain controller does not use up the next one's time.
 
-/** A server's failure; the last one where none answers. */
+/** A failure means that no server could be read. */
 export type ReadResult = ({ readonly kind: 'ok' } & FoundEntries) | FetchFailure;
 
 export async function readEntries(ports: ReadingPorts, settings: DirectorySettings): Promise<ReadResult> {
@@ -139,7 +138,7 @@ async function readFrom(
   };
 }
 
-/** Those of the whole domain: people are in groups outside their own place, also by way of those below it. */
+/** Searches the whole domain, because users can be direct or nested members of groups outside their base DN. */
 export async function searchGroups(
   { fetch }: Pick<ReadingPorts, 'fetch'>,
   request: Omit<ServerRequest, 'what' | 'filter'> & { readonly entriesMax?: number },
@@ -160,7 +159,7 @@ export async function searchGroups(
   };
 }
 
-/** Connects and signs in, no more. */
+/** Only connects and binds. */
 export const greet = (
   { fetch }: Pick<ReadingPorts, 'fetch'>,
   { server, startTls, authority, user }: Omit<ServerRequest, 'what' | 'filter'>,

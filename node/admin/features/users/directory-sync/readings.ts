@@ -1,8 +1,8 @@
-/** When this gateway has read each directory, and one reading at a time: a large one takes much memory. */
+/** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */
 export interface Readings {
   inTurn<T>(read: () => Promise<T>): Promise<T>;
   note(name: string, atMs: number): void;
-  /** Null: not since the start. */
+  /** Null if it has not been read since the process started. */
   lastMs(name: string): number | null;
 }
 

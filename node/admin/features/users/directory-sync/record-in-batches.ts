@@ -1,20 +1,21 @@
 /**
- * Records many changes in streams of their own, a hundred events at a time.
+ * Records many changes, each in its own stream, in batches of a hundred events.
  *
- * Each pack expects the head of the log that it was decided at, since a mail or an operator may change the same streams meanwhile.
+ * Each batch expects the event log head at which it was decided, because a message or an operator may change the same
+ * streams concurrently.
  */
 import { BATCH_EVENTS_MAX, type Draft } from '#consensus/event-log.ts';
 import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { appendWithRetry, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
 
-const ATTEMPTS_MAX = 100; // Of one pack: each mail that needs a new key moves the head.
+const ATTEMPTS_MAX = 100; // Per batch; every message that needs a new key moves the head.
 
 export type BatchDeps = Pick<ServiceDeps, 'ledger' | 'feed' | 'models'>;
 
-/** Decides by the read models as they are then; `first`: the number of its first event in the pack. */
+/** Decides from the current read models. `first` is the index of the change's first event in the batch. */
 type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => Draft[];
 
-/** Resolves when the read models show all of it. */
+/** Resolves once the read models reflect all changes. */
 export async function recordInBatches<T>(
   deps: BatchDeps,
   changes: readonly T[],
@@ -28,7 +29,7 @@ export async function recordInBatches<T>(
   await awaitReadModels(deps);
 }
 
-/** Gives how many changes went into it. */
+/** Returns the number of changes in the batch. */
 async function recordPack<T>(
   deps: BatchDeps,
   draftsOf: DraftsOf<T>,
@@ -45,7 +46,7 @@ async function recordPack<T>(
     for (; from + taken < changes.length; taken++) {
       const own = draftsOf(changes[from + taken]!, meta, drafts.length);
       if (taken > 0 && drafts.length + own.length > BATCH_EVENTS_MAX) break;
-      if (own.some(({ stream }) => touched.has(stream))) break; // It was decided on what was before.
+      if (own.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
       for (const { stream } of own) touched.add(stream);
       drafts.push(...own);
     }

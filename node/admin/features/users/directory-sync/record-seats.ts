@@ -1,4 +1,4 @@
-/** Records who gets, keeps or loses a seat by a directory, each in the stream of the person. */
+/** Records a directory's seat changes, each in the user's stream. */
 import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Decider, Instant } from '#domain/kernel/decider.ts';
@@ -24,7 +24,7 @@ export const recordSeats = (
     (change, own, first) => draftsOf(deps.models, directory, change, own, first),
   );
 
-/** Who takes over the address of somebody else comes after that one has left it. */
+/** Orders the changes so that an address is released before someone else takes it. */
 function inOrder(changes: readonly SeatChange[]): SeatChange[] {
   const leaving = new Map<string, SeatChange>();
   for (const change of changes) {
@@ -35,7 +35,7 @@ function inOrder(changes: readonly SeatChange[]): SeatChange[] {
   for (const change of changes) {
     const chain = new Set<SeatChange>();
     let next: SeatChange | undefined = change;
-    // Two who exchange their addresses: the chain ends where it began.
+    // If two users swap addresses, the chain is a cycle.
     while (next && !sorted.has(next) && !chain.has(next)) {
       chain.add(next);
       next = next.kind === 'retire' ? undefined : leaving.get(addressKey(next.address));
@@ -63,7 +63,7 @@ function draftsOf(
   ): void => {
     for (const command of commands) {
       const decision = decider.decide(command, state);
-      if (decision.kind === 'refused') continue; // Somebody was quicker: the next reading sees it.
+      if (decision.kind === 'refused') continue; // A concurrent change; the next sync will see it.
       for (const event of decision.events) {
         drafts.push(draftOf(decider, stream, event, meta, first + drafts.length));
         state = decider.evolve(state, event);
@@ -84,7 +84,7 @@ function draftsOf(
     const state = people.stateOf(addressKey(item));
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
-  // Whoever comes from another address is not the person who had this one: the keys are not taken over.
+  // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.
   const isAnothers = change.kind === 'rename' && ![null, id].includes(idAt(address));
   if (change.kind !== 'rename' || !change.isOthers)
     ofPerson(
@@ -95,7 +95,7 @@ function draftsOf(
       ...(name === '' ? [] : [{ type: 'ChangePerson', name, language, at } as const]),
     );
   if (change.kind === 'rename') {
-    // Somebody else may have the address by now.
+    // Someone else may have the address by now.
     if (idAt(change.before) === id)
       ofPerson(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
     const target = addressKey(address);
@@ -108,7 +108,7 @@ function draftsOf(
 const assigning = (target: string, key: string, at: Instant) =>
   ({ type: 'AssignKey', target, key, at }) as const;
 
-/** Partners go on with the certificate of the old name. */
+/** The keys of the old address, which external senders keep using. */
 function keysOf(models: ReadModels, address: string): string[] {
   const certificates = certifiedKeys(models, address).map(({ certificate }) => certificate.facts);
   return [

@@ -1,6 +1,6 @@
 /**
- * Reads each directory every so often, on one gateway of the cluster. One that does not answer is tried again after pauses that grow to
- * the usual one; what is known stays.
+ * Synchronises each directory periodically, on one gateway of the cluster. An unreachable directory is retried with
+ * backoff up to the normal interval, and its last known data stays in effect.
  */
 import { randomUUID } from 'node:crypto';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -11,23 +11,23 @@ import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
 import { recordCondition, type SyncDeps, type SyncResult, synchronise } from './synchronise.ts';
 
-const FAILURES_BEFORE_REPORT = 2; // A domain controller that starts again is no news.
+const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.
 
 export interface SyncJobDeps extends SyncDeps {
   readonly readings: Readings;
-  /** Whether this gateway does it, of all that could. */
+  /** Whether this gateway is the one that runs the job. */
   readonly leads: () => Promise<boolean>;
 }
 
 interface Turn {
-  /** As it was read: changed ones are tried at once, so that a wrong password is not found out an hour later. */
+  /** The settings last used. Changed settings are tried immediately, so that a wrong password does not go unnoticed for an hour. */
   readonly settings: DirectorySettings;
   readonly dueMs: number;
   readonly failures: number;
   readonly answeredMs: number;
 }
 
-/** Reads those that are due. */
+/** Synchronises the directories that are due. */
 export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
   const { models, ledger, readings, nowMs, log } = deps;
   const turns = new Map<string, Turn>();
@@ -41,7 +41,7 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
       atMs: nowMs(),
     };
     const tell = (condition: DirectoryCondition): Promise<void> => recordCondition(deps, name, condition, by);
-    // Whatever it is that keeps it from being read, people and lists are getting old.
+    // Any error counts as unreachable, because users and lists go stale whatever the cause.
     const end = await readings
       .inTurn(() => synchronise(deps, name, false, by))
       .catch((error: Error): SyncResult => {
@@ -71,10 +71,10 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
       const { name } = settings;
       const last = turns.get(name) ?? { settings, dueMs: 0, failures: 0, answeredMs: nowMs() };
       const turn = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
-      // An operator has found it silent: the warning does not stay for an hour after it is back.
+      // A manual sync found it unreachable. Retry early, so that the warning does not linger after it recovers.
       const isNews = directory.condition.kind === 'silent' && turn.failures === 0;
       if (nowMs() < (isNews ? Math.min(turn.dueMs, turn.answeredMs + MINUTE_MS) : turn.dueMs)) continue;
-      turns.set(name, { ...turn, dueMs: nowMs() + MINUTE_MS }); // Also where the log refuses it.
+      turns.set(name, { ...turn, dueMs: nowMs() + MINUTE_MS }); // Delays the retry if recording fails.
       turns.set(name, await read(directory, turn));
     }
   };

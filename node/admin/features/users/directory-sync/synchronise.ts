@@ -1,7 +1,7 @@
 /**
- * Reads a directory and records the difference: lists that rules ask, seats, and certificates of mail programs. Nothing changed, nothing recorded.
+ * Reads a directory and records what has changed: the lists that rules use, seats and client certificates.
  *
- * Without an operator's word nothing happens the first time, or when more would vanish than operators have allowed.
+ * The first sync needs an operator's confirmation, and so does any that would remove more than the configured limit.
  */
 
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -60,7 +60,7 @@ export async function planned(
   return planSync(deps.models, directories.named(name) ?? directory, found, deps.nowMs());
 }
 
-/** `confirmed`: an operator has seen the difference. */
+/** `confirmed` means that an operator has reviewed the preview. */
 export async function synchronise(
   deps: SyncDeps,
   name: string,
@@ -82,7 +82,8 @@ export async function synchronise(
     const unknown = areListed ? [] : certificates.unknown;
     return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
   };
-  // Certificates are at a new main address before the list leads there: no mail finds the person without them.
+  // Record certificates at a new primary address before the list points there, so that no message finds the user
+  // without them.
   await recordHolders(false);
   for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
   await recordHolders(true);
@@ -93,11 +94,11 @@ export async function synchronise(
   };
 }
 
-const PART_ENTRIES = 10_000; // The log takes 7.5 MB at once: 750 octets for each of them.
+const PART_ENTRIES = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.
 
 /**
- * In parts, since nobody could divide a directory into several lists; who is gone goes last. The list is not read again for it: what
- * the read models have is of the version that the log has to have.
+ * Imports in parts, since a directory cannot be split into several lists; removals go last. The list's stream is not
+ * read again: the append expects the version that the read models have.
  */
 async function importList(
   deps: ServiceDeps,
@@ -140,7 +141,7 @@ export async function recordCondition(
   await publishCondition(deps, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
 }
 
-/** Each command of one request has ids of its own. */
+/** Each command of a request needs its own request ID. */
 export async function publishCondition(
   deps: ServiceDeps,
   command: DirectoriesCommand,
@@ -168,7 +169,7 @@ const haltWords = (halts: readonly HaltReason[]): string =>
     )
     .join('; ');
 
-/** Records certificates that a directory has for our people: first those that are new, then whose they are. */
+/** Records users' certificates from a directory: first the new certificates, then their holders. */
 async function recordClientCertificates(
   deps: BatchDeps,
   directory: string,
@@ -184,7 +185,7 @@ async function recordClientCertificates(
       { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
       certificates.get(facts.sha256) ?? certificateDecider.zero,
     );
-    if (decision.kind === 'refused') return []; // Somebody was quicker: the next reading sees it.
+    if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
     const stream = certificateStream(facts.sha256);
     return decision.events.map((event, n) => draftOf(certificateDecider, stream, event, own, first + n));
   });

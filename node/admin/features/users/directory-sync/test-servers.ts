@@ -1,4 +1,4 @@
-/** Tries each server of a directory and says how far it was reached, so that an operator knows what to mend. */
+/** Tests each server of a directory and reports the step that failed, so that an operator knows what to fix. */
 
 import { addressesIn, commonName } from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
@@ -12,7 +12,7 @@ type TestPorts = ReadingPorts & { readonly nowMs: () => number };
 
 const SHOWN = 20;
 
-/** Numbers are those of RFC 4511, appendix A. */
+/** The numbers are LDAP result codes (RFC 4511, appendix A). */
 const FINDINGS: Readonly<Record<string, ServerFinding>> = {
   ...{ ENOTFOUND: 'no-such-name', EAI_AGAIN: 'no-such-name' },
   ...{ ECONNREFUSED: 'no-connection', ECONNRESET: 'no-connection', EHOSTUNREACH: 'no-connection' },
@@ -72,12 +72,13 @@ async function testServer(
     { ...some, what: 'people', filter: peopleFilter },
     STATE_ATTRIBUTES,
   );
-  // It has let the user in: a name that is none (34) is that of the place.
+  // The bind has succeeded, so invalidDNSyntax (34) refers to the base DN.
   if (people.kind !== 'ok') return bad(people.code === '34' ? 'base' : findingOf(people), people.detail);
   if (people.entries.length === 0) return bad('nobody', '');
   const groups = await searchGroups(ports, some, groupsFilter, people.entries);
   if (groups.kind !== 'ok') return bad(findingOf(groups), groups.detail);
-  // References come whatever the filter is, and behind the last entry: a search for some people ends before them.
+  // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
+  // misses them.
   const others = await searchServer(ports.fetch, {
     ...some,
     what: 'groups',

@@ -1,17 +1,17 @@
-/** What the columns of a list are, by their titles in English, German and Dutch, and as Active Directory and Exchange name them. */
+/** Recognises a list's columns by their headers: English, German, Dutch, and Active Directory and Exchange attribute names. */
 import { standardAttribute } from '#domain/users/attribute-names.ts';
 
 export type ColumnRole =
   | 'address'
-  /** Another address of the same person, or several. */
+  /** One or more further addresses of the same user. */
   | 'other-address'
-  /** An address where there is no better one. */
+  /** Used as the address if there is no other. */
   | 'login'
-  /** A name by which lists of groups call the person. */
+  /** A name by which group lists refer to the user. */
   | 'known-as'
-  /** The groups that this person or group is in. */
+  /** The groups that this user or group belongs to. */
   | 'member-of'
-  /** One group: this line is about a member of it. */
+  /** A single group, of which this row describes a member. */
   | 'group'
   | 'members'
   | 'attribute'
@@ -39,7 +39,7 @@ const JOBS: readonly (readonly [ColumnRole, RegExp])[] = [
   ],
 ];
 
-/** `member;range=0-1499` is how Active Directory gives a part of a long list. */
+/** Active Directory returns part of a long list as `member;range=0-1499`. */
 export const normaliseHeader = (title: string): string =>
   title
     .normalize('NFC')
@@ -47,11 +47,11 @@ export const normaliseHeader = (title: string): string =>
     .replace(/;range=.*$/, '')
     .replace(/[\s._-]+/g, '');
 
-/** Of the column that has the distinguished name. */
+/** Whether this is the header of the DN column. */
 export const isPlaceTitle = (title: string): boolean =>
   /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 
-/** `wanted`: columns that an operator takes besides the usual ones, by `plainTitle`. */
+/** `wanted` holds the normalised headers of additional columns that an operator selected. */
 export function jobOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
   const plain = normaliseHeader(title);
   if (plain === 'uid') return wanted.has(plain) ? 'attribute' : 'known-as';

@@ -1,17 +1,17 @@
-/** Procedures about the directory of people: imported lists, what they say of somebody, and the number of seats. */
+/** Procedures for the user directory: imported lists, user lookups and the seat count. */
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { ENCODINGS } from './file-text.ts';
 
-const FILE_BASE64_MAX = 14 * 1024 * 1024; // Packed, some 200 MB of text.
-const VALUES_MAX = 500; // Offered while somebody types.
+const FILE_BASE64_MAX = 14 * 1024 * 1024; // About 200 MB of text when compressed.
+const VALUES_MAX = 500; // Suggested while typing.
 
 const listName = line(60).regex(/^[^/]*$/, 'a name without a slash');
 
 const file = z.strictObject({
-  /** The file, or packed by gzip. */
+  /** The file, optionally gzipped. */
   base64: z.base64().min(1).max(FILE_BASE64_MAX, 'the file is too large'),
   list: listName.default(''),
   isPartial: z.boolean().default(false),
@@ -48,7 +48,7 @@ export const directoryRouter = router({
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.directory.lists()),
 
-  /** What can be asked about, for who writes rules. */
+  /** The groups and attributes available to rules. */
   names: read({
     access: 'people',
     roles: ['user-operator', 'policy-operator'],
@@ -88,7 +88,7 @@ export const directoryRouter = router({
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.person(input)),
 
-  /** Changes nothing here; a sign-in at the directory is not kept. Packed by gzip, as `preview` and `import` take it. */
+  /** Changes nothing and does not store the credentials. Returns a gzipped file for `preview` and `import`. */
   read: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(
       directoryServer.extend({

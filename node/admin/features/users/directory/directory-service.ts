@@ -1,4 +1,4 @@
-/** The directory of people and the number of seats, from the read models; changes by their deciders. */
+/** Reads the user directory and seat count from the read models, and changes them through their deciders. */
 
 import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
@@ -34,7 +34,7 @@ export function directoryService(
   },
 ) {
   const { directory, people, reach } = deps.models;
-  // What a directory answered when it was asked is not in the log: the past has the imported lists only.
+  // Live directory lookups are not in the event log, so a past view has only the imported lists.
   const query: DirectoryCache = deps.past
     ? {
         ask: async () => {},
@@ -53,24 +53,24 @@ export function directoryService(
       return { lists, circles: directory.cycles() };
     },
     names: async (): Promise<DirectoryNames> => directory.names(),
-    /** As the rules see it. */
+    /** The user's groups and attributes, as the rules see them. */
     about: async ({ address }: { address: string }): Promise<PersonFacts> => query.about(addressOf(address)),
-    /** The same, with where it is from. Directories that are asked when a mail needs them are asked now. */
+    /** Like `about`, with the source of each fact. On-demand directories are queried now. */
     async person({ address: written }: { address: string }): Promise<PersonView> {
       const address = addressOf(written);
       await query.ask([address]);
       const names = reach.namesOf(address);
       return userView(deps.models, names, query.about(address), query.factsByDirectory(address));
     },
-    /** What a directory server has now, as a file to be previewed and imported. Changes nothing here. */
+    /** Exports a directory server's current contents as a file to preview and import. Changes nothing. */
     read(request: ServerRequest): Promise<ReadFile> {
-      // As for a file: an attribute that somebody has is wanted again.
+      // As for a file, attributes that are already in use are selected automatically.
       const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
       return readServer(deps.fetch, { ...request, columns }, directory);
     },
     preview: async (request: ImportRequest): Promise<ImportPreview> =>
       planImport(deps.models, request).preview,
-    /** `confirmed`: the operator has seen why it must be confirmed. */
+    /** `confirmed` means that the operator has reviewed the preview's warnings. */
     async import(request: ImportRequest & { confirmed: boolean }, by: Actor): Promise<ImportPreview> {
       const { change, version, preview } = planImport(deps.models, request);
       if (preview.idleRules.length > 0 && !request.confirmed) throw endsRules(preview.idleRules);
@@ -91,7 +91,7 @@ export function directoryService(
       const command = { type: 'RemovePeopleList' as const, at: by.atMs };
       await perform(deps, peopleListDecider, peopleListStream(list), command, by);
     },
-    /** Certificates of our people that the directory lacks; changes nothing. */
+    /** Previews which of our users' certificates the directory lacks. Changes nothing. */
     certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),
     writeCertificates: writeCertificates.bind(null, deps),
     seats: async (): Promise<Seats> => people.seats(),

@@ -1,4 +1,4 @@
-/** The directory of people for the admin server: lists that are imported, what they say of somebody, and seats. */
+/** The user directory in the admin API: imported lists, user lookups and seats. */
 
 import type { ListKind } from '#domain/users/people-list.ts';
 import type { LineProblem } from './parse-table.ts';
@@ -8,21 +8,21 @@ import type { ServerRequest } from './read-server.ts';
 export interface ImportedListRow {
   readonly name: string;
   readonly kind: ListKind;
-  /** People, or members of groups. */
+  /** Number of users or group members. */
   readonly size: number;
-  /** Of the last import that changed something. */
+  /** The time of the last import that changed something. */
   readonly atMs: number;
   readonly by: string;
 }
 
 export interface ImportRequest extends ListFile {
-  /** Empty: `people` or `groups`, as the file is. */
+  /** The list's name. If empty, `people` or `groups`, depending on the file. */
   readonly list: string;
-  /** Who is not in the file stays in the list. */
+  /** Keep entries that are not in the file. */
   readonly isPartial: boolean;
 }
 
-/** The first of them, for an operator to look at. */
+/** A count, with the first few items as a sample. */
 export interface Some<T> {
   readonly count: number;
   readonly first: readonly T[];
@@ -32,49 +32,49 @@ export interface Some<T> {
 export interface ImportPreview {
   readonly list: string;
   readonly kind: ListKind;
-  /** In the whole list, before and afterwards. */
+  /** The size of the whole list before the import; `size` is the size after it. */
   readonly sizeBefore: number;
   readonly size: number;
   readonly added: Some<string>;
-  /** `what`: `department: HR → Sales`. */
+  /** `what` describes the change, such as `department: HR → Sales`. */
   readonly changed: Some<{ readonly name: string; readonly what: string }>;
   readonly gone: Some<string>;
-  /** Who is gone, or loses a group or an attribute and gets none instead. */
+  /** Entries that are removed, or lose a group or attribute without a replacement. */
   readonly losing: Some<string>;
   /**
-   * More than one in ten lose something, or nobody meets a rule in force any more, which may be the one that encrypts: an
-   * operator has to say that this is right.
+   * Whether an operator must confirm: more than 10% of entries lose something, or a published rule (possibly one that
+   * encrypts) would no longer match anyone.
    */
   readonly mustConfirm: boolean;
   readonly attributes: readonly string[];
   readonly leftOut: readonly string[];
   readonly encoding: string;
-  /** A text of the file with letters that another encoding would spoil; null: the file tells its encoding, or has none. */
+  /** Non-ASCII text from the file, for checking the assumed encoding. Null if the encoding is known or there is no such text. */
   readonly sample: string | null;
   readonly problems: Some<LineProblem>;
   readonly withoutAddress: number;
-  /** What rules in force ask about, and nobody has after the import, though somebody has it now. */
+  /** Conditions of published rules that match someone now but nobody after the import. */
   readonly idleRules: readonly string[];
-  /** Groups that are in themselves by way of others. */
+  /** Cycles of nested groups. */
   readonly circles: readonly (readonly string[])[];
 }
 
-/** By a user who may write `userCertificate`. */
+/** The bind user needs write access to `userCertificate`. */
 export interface CertificatesRequest
   extends Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user' | 'base' | 'filter'> {
-  /** Also to `userSMIMECertificate`, which Outlook looks at first. */
+  /** Also write to `userSMIMECertificate`, which Outlook checks first. */
   readonly alsoSmime: boolean;
 }
 
-/** Whose entries would be changed, or were. */
+/** The users whose entries would be or were changed. */
 export interface CertificatesPreview {
   readonly added: Some<string>;
-  /** Ours that have ended or are revoked. */
+  /** Entries from which our expired or revoked certificates are removed. */
   readonly removed: Some<string>;
-  /** People with a certificate, and without an entry. */
+  /** Users who have a certificate but no directory entry. */
   readonly absent: Some<string>;
-  /** Another certificate in `userSMIMECertificate` counts for Outlook. */
+  /** Users for whom Outlook prefers another certificate in `userSMIMECertificate`. */
   readonly hidden: Some<string>;
-  /** What the server did not allow, and why. */
+  /** Changes that the server rejected, with the reason. */
   readonly refused: Some<string>;
 }

@@ -1,6 +1,6 @@
 /**
- * People or groups of a directory server in the words of the file that it would export: as that file, or as the table that is read
- * from it. What reads such files decides what each attribute is.
+ * Converts a directory server's users or groups to the form of an export: an LDIF file, or the table parsed from one.
+ * The list readers then interpret the attributes.
  */
 
 import { accountKey, distinguishedKey } from '#domain/users/aliases.ts';
@@ -20,7 +20,7 @@ import {
 
 type What = 'people' | 'groups';
 
-/** Photos and certificates would be nine tenths of an answer with everything. */
+/** Only these attributes are requested; photos and certificates would make up 90% of a full response. */
 export const EXPORTED: Readonly<Record<What, readonly string[]>> = {
   people: [
     ...['mail', 'proxyAddresses', 'memberOf', 'sAMAccountName', 'uid', 'displayName', 'cn'],
@@ -38,15 +38,15 @@ export const EXPORTED: Readonly<Record<What, readonly string[]>> = {
   ],
 };
 
-/** As a column of a file is called that means the same. */
+/** The equivalent column headers. */
 const TITLES: Readonly<Record<string, string>> = {
   uniquemember: 'member',
   memberuid: 'member',
 };
 
-const VALUE_BYTES_MAX = 1500; // Nothing longer is the name of a department or a group.
+const VALUE_BYTES_MAX = 1500; // No department or group name is longer.
 
-/** The titles stand first. */
+/** The first row holds the headers. */
 export function tableOf(
   found: readonly DirectoryEntry[],
   what: What,
@@ -71,7 +71,7 @@ export function tableOf(
   }));
 }
 
-/** RFC 2849, all of it in Base64: whatever a value has in it. */
+/** RFC 2849, with every value in base64 so that any content is safe. */
 export function fileOf(
   found: readonly DirectoryEntry[],
   what: What,
@@ -88,7 +88,7 @@ export function fileOf(
 
 interface Exported {
   readonly dn: string;
-  /** Each with the title of its column. */
+  /** Pairs of column header and value. */
   readonly values: readonly (readonly [string, Uint8Array])[];
 }
 
@@ -118,7 +118,7 @@ function withMainAddresses(entries: readonly DirectoryEntry[]): DirectoryEntry[]
 
 const textOf = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
 
-/** As `info@`, which several people have beside an address of their own. */
+/** Addresses such as `info@` that several users have in addition to their own. */
 function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> {
   const seen = new Set<string>();
   const shared = new Set<string>();
@@ -131,11 +131,12 @@ function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> 
   return shared;
 }
 
-/** `SMTP:` is the address that Exchange writes as the sender's, `smtp:` are others; what else stands there is for no mail. */
+/** In proxyAddresses, `SMTP:` marks the primary address and `smtp:` the others. Other prefixes are not email addresses. */
 function withMainAddress({ dn, attributes }: DirectoryEntry, ofTeams: ReadonlySet<string>): DirectoryEntry {
   const { mail: given = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
   const isOfTeam = (value: Uint8Array): number => Number(ofTeams.has(textOf(value).toLowerCase()));
-  // Values of an attribute have no order (RFC 4511 §4.1.7): one of a team must not make several people one.
+  // Attribute values are unordered (RFC 4511 §4.1.7). Sort team addresses last, so that they do not merge several users
+  // into one.
   const mail = given.length < 2 ? given : given.toSorted((a, b) => isOfTeam(a) - isOfTeam(b));
   const written = proxyaddresses.map(textOf);
   const main = written.filter((value) => value.startsWith('SMTP:'));
@@ -155,8 +156,8 @@ function withMainAddress({ dn, attributes }: DirectoryEntry, ofTeams: ReadonlySe
 const MEMBERS = ['member', 'uniquemember'];
 
 /**
- * Accounts of programs and people without a mail address are members, too: no rule can ask about them. Somebody of another forest may
- * be one whom rules ask about, so an unknown one stays, and is reported; so does one of whom it is not sure who is meant.
+ * Drops members that no rule can refer to, such as service accounts and users without an email address. Unknown members
+ * from another forest and ambiguous ones are kept and reported, because rules may refer to them.
  */
 function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): DirectoryEntry[] {
   const own: OwnGroups = {

@@ -1,9 +1,9 @@
-/** The text of a list that an operator gives: packed or not, in the encoding that it shows or that the operator names. */
+/** Decodes an uploaded list, optionally gzipped, in its detected encoding or the one that the operator names. */
 import { gunzipSync } from 'node:zlib';
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
-/** Beside UTF-8 and UTF-16, which a file shows by itself: what Windows calls "ANSI" in Europe. */
+/** The European Windows "ANSI" code pages. UTF-8 and UTF-16 are detected automatically. */
 export const ENCODINGS = [
   'windows-1252',
   'windows-1250',
@@ -13,12 +13,12 @@ export const ENCODINGS = [
 ] as const;
 export type Encoding = (typeof ENCODINGS)[number];
 
-const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 people with twenty groups each.
+const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
 
 interface FileText {
   readonly text: string;
   readonly encoding: string;
-  /** The file does not say it, and other letters could be meant. */
+  /** Whether the encoding was guessed, so that some characters may be wrong. */
   readonly isAssumed: boolean;
 }
 
@@ -32,11 +32,11 @@ export function fileText(given: Uint8Array, chosen: Encoding | null): FileText {
   return { text: new TextDecoder(ENCODINGS[0]).decode(bytes), encoding: ENCODINGS[0], isAssumed: true };
 }
 
-/** Two files of different encodings, joined: each reading of it would spoil some names. */
+/** Detects concatenated files with different encodings, where either choice would corrupt some names. */
 const isPartlyUtf8 = (bytes: Uint8Array): boolean =>
   /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(bytes));
 
-/** The page and the command line pack what they send: a list of people becomes twenty times smaller. */
+/** The UI and the command line compress uploads, which makes a user list twenty times smaller. */
 function unpacked(given: Uint8Array): Uint8Array {
   if (given[0] !== 0x1f || given[1] !== 0x8b) return given;
   try {

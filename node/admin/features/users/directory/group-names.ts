@@ -1,4 +1,4 @@
-/** Names of groups as rules have them: the common name of a distinguished one. Tells where two groups have the same. */
+/** Reduces groups' DNs to the common names that rules use, and reports groups that share one. */
 
 import { commonName, namesIn } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';

@@ -1,31 +1,31 @@
-/** Whom a list of groups means by a member. Each kind of name is looked for among its own kind alone. Pure. */
+/** Resolves the members of a group list. Each kind of name is matched only against names of the same kind. Pure. */
 
 import { accountKey, displayNameKey, distinguishedKey } from '#domain/users/aliases.ts';
 import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { foreignId } from '#node/platform/fetch/security-id.ts';
 
-/** What lists that were imported before know of names in this one. */
+/** The names known from previously imported lists. */
 export interface KnownNames {
-  /** Main addresses of all who have this among their other names. */
+  /** The primary addresses of all users who have this as an alternative name. */
   peopleNamed(key: string): readonly string[];
   isGroup(name: string): boolean;
 }
 
-/** The groups that the list itself has; each key leads to the name that counts. */
+/** The groups in the list itself. Each key maps to the group's canonical name. */
 export interface OwnGroups {
   /** By `entryKey` of names and addresses. */
   readonly byName: ReadonlyMap<string, string>;
   /** By `distinguishedKey`. */
   readonly byPlace: ReadonlyMap<string, string>;
-  /** `entryKey` of those whose own line has their distinguished name. */
+  /** The `entryKey` of each group whose own row has its DN. */
   readonly placed: ReadonlySet<string>;
 }
 
 export interface Resolved {
-  /** Addresses of people, names of groups. */
+  /** Users' addresses and groups' names. */
   readonly members: readonly string[];
-  /** What an operator has to know of it. */
+  /** A warning for the operator. */
   readonly problem?: string;
 }
 
@@ -39,7 +39,7 @@ export const unknownMember = (name: string): Resolved => ({
 const some = (people: readonly string[]): string =>
   people.slice(0, 3).join(', ') + (people.length > 3 ? ', …' : '');
 
-/** Of names that only the directory gives: to the server, whoever has one is a member. Null: nobody has it. */
+/** For names that only the directory assigns: as on the server, everyone who has the name is a member. Null if nobody has it. */
 function allOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return people.length === 0 ? null : { members: people };
   return {
@@ -48,7 +48,7 @@ function allOf(name: string, people: readonly string[]): Resolved | null {
   };
 }
 
-/** Of names that anybody may have. */
+/** For names that anyone may have: an ambiguous one matches nobody. */
 function oneOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return allOf(name, people);
   return {
@@ -57,13 +57,13 @@ function oneOf(name: string, people: readonly string[]): Resolved | null {
   };
 }
 
-/** `key`: an `accountKey`. It never is a group (RFC 2307). Accounts of Windows are kept by their bare name. */
+/** `key` is an `accountKey`, which never denotes a group (RFC 2307). Windows accounts are stored by their bare name. */
 export function findByAccount(key: string, known: KnownNames): Resolved | null {
   const bare = key.slice('uid='.length);
   return allOf(key, known.peopleNamed(key)) ?? oneOf(bare, known.peopleNamed(bare));
 }
 
-/** The group or person with this very name, in whatever spelling. */
+/** The group or user with exactly this DN, in any spelling. */
 export function findByAddress(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const key = distinguishedKey(name);
   const group = own.byPlace.get(key);
@@ -73,8 +73,8 @@ export function findByAddress(name: string, own: OwnGroups, known: KnownNames): 
 }
 
 /**
- * For a distinguished name that nobody has. Lists keep groups by their short names: it may be a group that is not read here, or the
- * account of a program that is called like one.
+ * A fallback for an unknown DN. Lists store groups by short name, so the DN may be a group that was not read, or a
+ * service account with the same name as one.
  */
 export function findGroupByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const common = commonName(name);
@@ -86,7 +86,7 @@ export function findGroupByName(name: string, own: OwnGroups, known: KnownNames)
   return { members: [group], problem: `${name} was matched to the group ${group} by name only` };
 }
 
-/** A bare name: a group goes before an account, and that before a name that somebody may have chosen. */
+/** Resolves a bare name, preferring a group, then an account, then a display name, which users may have chosen themselves. */
 export function findByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const person =
     findByAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(displayNameKey(name)));

@@ -1,12 +1,12 @@
-/** LDIF as directories export it (RFC 2849) as a table: a column for each attribute, several values in lines of one cell. */
+/** Parses LDIF (RFC 2849) into a table with one column per attribute. Multiple values become lines in one cell. */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 
-const BASE64_CHARS_MAX = 2000; // Photos and certificates are no names of departments.
+const BASE64_CHARS_MAX = 2000; // Skips photos and certificates.
 
 export const isLdif = (text: string): boolean => /^(?:version: *1|dn::? )/im.test(text.slice(0, 10_000));
 
-/** The titles stand first, as in a spreadsheet. */
+/** The first row holds the headers, as in a spreadsheet. */
 export function ldifRows(text: string): TableRow[] {
   const places = new Map<string, number>();
   const titles: string[] = [];
@@ -37,7 +37,7 @@ export function ldifRows(text: string): TableRow[] {
   ];
 }
 
-/** What `ldapsearch` writes about its search. */
+/** The lines that `ldapsearch` writes about the search itself. */
 const BETWEEN_ENTRIES = [
   'version',
   'search',
@@ -65,7 +65,7 @@ function refuseUnlessEntries(line: number, key: string, value: string, isBetween
 const decoded = (base64: string): string =>
   base64.length > BASE64_CHARS_MAX ? '' : Buffer.from(base64, 'base64').toString('utf8');
 
-/** A line that begins with a space goes on with the one before. */
+/** Joins continuation lines, which start with a space. */
 function wholeLines(text: string): { line: number; text: string }[] {
   const found: { line: number; text: string }[] = [];
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {

@@ -1,4 +1,4 @@
-/** A table whose columns are known: or refused with what is missing. */
+/** Identifies a table's columns, or rejects the table and says what is missing. */
 
 import { isTypeName } from '#domain/users/cell-values.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -6,7 +6,7 @@ import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import { type ColumnRole, jobOf, normaliseHeader } from './column-headers.ts';
 
 export interface LineProblem {
-  /** Counts from 1. */
+  /** 1-based. */
   readonly line: number;
   readonly message: string;
 }
@@ -19,7 +19,7 @@ interface Column {
 
 export interface Row {
   readonly line: number;
-  /** The cells of these columns that are not empty. */
+  /** The non-empty cells of the columns with these roles. */
   cells(...jobs: readonly ColumnRole[]): readonly { readonly title: string; readonly text: string }[];
 }
 
@@ -29,11 +29,11 @@ export interface ParsedTable {
   readonly problems: readonly LineProblem[];
 }
 
-const TITLES_WITHIN = 30; // Lines above the titles: the name of the list, its date.
+const TITLES_WITHIN = 30; // The header may follow other lines, such as the list's name and date.
 
-/** `wanted`: titles of columns that are taken besides the usual ones. */
+/** `wanted` holds the headers of additional columns to import. */
 export function parseTable(given: readonly TableRow[], wanted: readonly string[]): ParsedTable {
-  // Windows PowerShell writes the type of its objects first.
+  // Windows PowerShell writes its object type first.
   const rows = given.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
   const also = new Set(wanted.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>

@@ -1,8 +1,8 @@
 /**
- * Which certificates of our people are missing in the entries of a directory, and which of ours are of no use there any more. Those
- * of others stay. Changes nothing.
+ * Determines which of our users' certificates are missing from a directory's entries, and which of ours there are
+ * obsolete. Other certificates are left alone. Changes nothing.
  *
- * Outlook encrypts to `userSMIMECertificate` where something stands in it, else to `userCertificate`.
+ * Outlook encrypts to `userSMIMECertificate` if it has a value, and otherwise to `userCertificate`.
  */
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -18,7 +18,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 export const CERTIFICATE_ATTRIBUTES = ['userCertificate', 'userSMIMECertificate'];
 
 export interface PlannedEntry {
-  /** The person's address, or the name of the entry. */
+  /** The user's address, or the entry's DN. */
   readonly name: string;
   readonly change: DirectoryChange;
   /** Hex SHA-256. */
@@ -28,13 +28,13 @@ export interface PlannedEntry {
 
 export interface CertificatesPlan {
   readonly entries: readonly PlannedEntry[];
-  /** They have a certificate, and no entry. */
+  /** Users who have a certificate but no entry. */
   readonly absent: readonly string[];
-  /** Outlook takes another certificate of `userSMIMECertificate` first. */
+  /** Users for whom Outlook prefers another certificate in `userSMIMECertificate`. */
   readonly hidden: readonly string[];
 }
 
-/** `alsoSmime`: ours are written to `userSMIMECertificate`, too. */
+/** With `alsoSmime`, ours are also written to `userSMIMECertificate`. */
 export function planCertificates(
   models: ReadModels,
   found: readonly DirectoryEntry[],
@@ -79,7 +79,8 @@ function planEntry(
   const newFiles = alsoSmime ? present.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
   const oldFiles = files.filter((file) => isOurs(models, leafOf(file), atMs) && !wanted.has(leafOf(file)));
   if (added.length + removed.length + newFiles.length + oldFiles.length === 0) return null;
-  // Active Directory has it as octets; others as certificates, which travel as `;binary` only (RFC 4523 §2.1).
+  // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
+  // (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
   const asFile = (item: KnownCertificate): Uint8Array => {
     const { certificate, chain } = ownCertificate(models, item, '');
@@ -87,7 +88,7 @@ function planEntry(
   };
   const values = [
     { attribute, add: added.map(([, der]) => der), remove: removed },
-    // Octets everywhere: OpenLDAP refuses `;binary` here.
+    // An octet string on all servers; OpenLDAP rejects `;binary` here.
     { attribute: 'userSMIMECertificate', add: newFiles.map(asFile), remove: oldFiles },
   ].filter(({ add, remove }) => add.length + remove.length > 0);
   return {
@@ -99,7 +100,7 @@ function planEntry(
 
 const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
 
-/** Of the certificate that stands first in a P7B; empty: it has none. */
+/** The SHA-256 of the first certificate in a P7B; empty if there is none. */
 function leafOf(file: Uint8Array): string {
   try {
     const [first] = certificatesInFile(file);
@@ -121,7 +122,7 @@ function encryptionCertificate(models: ReadModels, address: string, atMs: number
   return equipment && models.certificates.get(equipment.encryption.certificate);
 }
 
-/** `endedAtMs`: only those that nobody should encrypt to any more at that time. */
+/** With `obsoleteAtMs`, matches only certificates that are revoked or expired at that time. */
 function isOurs(models: ReadModels, id: string, endedAtMs: number | null): boolean {
   const known = models.certificates.get(id);
   if (known === null || (known.facts.keyId === null && ownKeyFor(models, known.facts) === null)) return false;

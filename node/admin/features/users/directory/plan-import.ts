@@ -1,4 +1,4 @@
-/** What a file would change in the directory of people, before anything is changed. */
+/** Determines what a file would change in the user directory. Changes nothing. */
 
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
@@ -12,16 +12,16 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportPreview, ImportRequest, Some } from './directory-types.ts';
 import { type ReadList, readList } from './read-list.ts';
 
-const FIRST = 20; // Enough to see what it is about.
+const FIRST = 20; // Enough for a preview.
 
 export interface PlannedImport {
   readonly change: ListChange;
-  /** Events of the list that it was planned for. */
+  /** The version of the list that the plan is based on. */
   readonly version: number;
-  /** The whole list before and afterwards, by `entryKey`. */
+  /** The whole list before the import, by `entryKey`. */
   readonly before: ReadonlyMap<string, ListEntry>;
   readonly after: ReadonlyMap<string, ListEntry>;
-  /** All lists afterwards. */
+  /** All lists after the import. */
   readonly later: Models['directory'];
   readonly preview: ImportPreview;
 }
@@ -31,13 +31,13 @@ type FileModels = Models & Pick<ReadModels, 'directories'>;
 
 export function planImport(models: FileModels, request: ImportRequest): PlannedImport {
   const { directory } = models;
-  // An attribute that somebody has is wanted again, without being named each time.
+  // Attributes that are already in use are selected automatically.
   const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
   const read = readList({ ...request, columns }, directory);
   return planList(models, read, { ...request, list: listOfFile(models, request.list, read.kind) });
 }
 
-/** Never one that a connected directory fills: each would take away what the other one has brought. */
+/** Never chooses a list that a synchronised directory maintains, since each would overwrite the other's data. */
 function listOfFile(models: FileModels, named: string, kind: ListKind): string {
   if (named === '') {
     const beside = `${kind} of files`;
@@ -51,7 +51,7 @@ function listOfFile(models: FileModels, named: string, kind: ListKind): string {
   );
 }
 
-/** Name of the directory. One without groups leaves its list of groups to files. */
+/** The name of the directory that maintains the list. A directory without groups leaves its group list to files. */
 function fillerOf({ directory, directories }: FileModels, list: string): string | null {
   const isIt = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
   const known = directory.list(list);
@@ -79,7 +79,7 @@ export function planList(
     );
   const before = known?.entries ?? new Map<string, ListEntry>();
   const change = listChange(before, read.entries, request);
-  // Most readings of a directory change nothing: its index is not made again for them.
+  // Most syncs change nothing, so avoid rebuilding the index for them.
   const isSame = change.added.length + change.changed.length + change.gone.length === 0;
   const after = isSame ? before : changed(before, change);
   const later = isSame ? directory : directoryWith(directory, list, after);
@@ -139,7 +139,7 @@ function sampleOf(entries: readonly ListEntry[]): string | null {
   return null;
 }
 
-/** Signs instead of words: the page and the command line show it in every language. */
+/** Uses symbols rather than words, because the text is shown untranslated. */
 function difference(before: ListEntry | undefined, after: ListEntry): string {
   if (!before) return '';
   const names = new Set([...Object.keys(before.attributes), ...Object.keys(after.attributes)]);
@@ -157,20 +157,18 @@ function difference(before: ListEntry | undefined, after: ListEntry): string {
   ].join('; ');
 }
 
-/** The whole directory as an import would leave it, since another list may have the same person: which rules it would end. */
-
-/** `later`: all lists afterwards. */
+/** Which rules would stop matching. `later` holds all lists after the import, since another list may have the same user. */
 function importOutcome(
   { directory, policy }: Models,
   later: DirectoryProjection,
 ): Pick<ImportPreview, 'idleRules' | 'circles'> {
-  // What nobody met before is no news.
+  // Ignore conditions that already matched nobody.
   const before = new Set(doubtsAbout(policy, directory.names()));
   const idleRules = doubtsAbout(policy, later.names()).filter((doubt) => !before.has(doubt));
   return { idleRules, circles: later.cycles() };
 }
 
-/** `entries`: those of the list, instead of what it has. */
+/** A copy of the directory in which the list has `entries`. */
 export function directoryWith(
   directory: DirectoryProjection,
   list: string,
@@ -185,7 +183,7 @@ export function directoryWith(
   return later;
 }
 
-/** Of all rules in force, each with the name of its rule. */
+/** The warnings for all published rules, each prefixed with its rule's name. */
 function doubtsAbout(policy: Models['policy'], names: DirectoryNames): string[] {
   return [...policy.allInForce()].flatMap(({ book }) => {
     const read = parseRuleSet(book, names);

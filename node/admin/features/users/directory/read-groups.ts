@@ -1,4 +1,4 @@
-/** A list of groups: each line has a group and one member or several, which may be groups themselves. */
+/** Reads a group list. Each row has a group and one or more members, which may themselves be groups. */
 
 import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/aliases.ts';
 import {
@@ -25,13 +25,13 @@ import {
 import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 import type { ReadEntries } from './read-users.ts';
 
-/** Of the columns that may name a group, the best first: people know `Board`, not `CN=Board,OU=Groups`. */
+/** The columns that may name a group, in order of preference: users know `Board`, not `CN=Board,OU=Groups`. */
 const NAME_TITLES = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'distinguishedname'];
 
 interface GroupRow {
   readonly row: Row;
   readonly group: string | null;
-  /** Those of the group itself. */
+  /** The group's own addresses. */
   readonly addresses: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
   const problems: LineProblem[] = [];
   const above = groupNames();
   const named = rows.map((row): GroupRow => {
-    // Beside members, an address is that of the group.
+    // If there is a members column, the address belongs to the group.
     const cells = hasMembers ? row.cells('address', 'other-address') : [];
     return { row, group: groupOf(row), addresses: cells.flatMap(({ text }) => addressesIn(text).addresses) };
   });
@@ -108,7 +108,7 @@ function ownGroups(named: readonly GroupRow[]): OwnGroups {
       own.placed.add(entryKey(group));
     }
   }
-  // Last: what one group is called besides does not take the place of another one.
+  // Set last, so that one group's alias cannot shadow another group's name.
   for (const { group } of named) if (group !== null) own.byName.set(entryKey(group), group);
   return own;
 }
@@ -122,7 +122,7 @@ function groupOf(row: Row): string | null {
   );
   const [best] = texts;
   if (best === undefined) return null;
-  // A renamed group may keep its old `cn` beside the new one: its distinguished name has the one that counts.
+  // A renamed group may keep its old `cn` alongside the new one. The DN has the current one.
   return commonName(oneLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
 }
 
@@ -131,7 +131,7 @@ const accountsIn = (cell: string, known: KnownNames): Resolved[] =>
 
 function membersIn(cell: string, own: OwnGroups, known: KnownNames): Resolved[] {
   const resolved: Resolved[] = [];
-  // A line that is the name of somebody is not taken apart, whatever signs it has.
+  // A line that is a known DN is not split, whatever separators it contains.
   const rest = cell.split('\n').map((line) => {
     const whole = line.includes('=') ? findByAddress(oneLine(line), own, known) : null;
     if (whole) resolved.push(whole);

@@ -1,6 +1,4 @@
-/**
- * A file that somebody saved from a spreadsheet, a directory or a script → the entries of a list of people or of groups.
- */
+/** Parses a file exported from a spreadsheet, directory or script into the entries of a user or group list. */
 
 import { isGroupAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
@@ -17,7 +15,7 @@ import { type LineProblem, type ParsedTable, parseTable, type Row } from './pars
 import { readGroups } from './read-groups.ts';
 import { type ReadEntries, readUsers } from './read-users.ts';
 
-/** An export of a whole directory (`slapcat`, `ldifde`, `csvde`) has people and groups: it is a list of people, each with all groups. */
+/** Identifies the users in a full directory export (`slapcat`, `ldifde`, `csvde`). */
 const PERSON_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
 
 const isPerson = (row: Row): boolean =>
@@ -25,12 +23,15 @@ const isPerson = (row: Row): boolean =>
     .cells('other', 'attribute')
     .some(({ title, text }) => normaliseHeader(title) === 'objectclass' && PERSON_CLASS.test(text));
 
-/** Null: it has no people with an address beside its groups. */
+/**
+ * Reads an export with both users and groups as a user list that includes all memberships. Returns null if it has no
+ * users with an address.
+ */
 function readWholeDirectory(table: ParsedTable): ReadEntries | null {
   const people = readUsers({ ...table, rows: table.rows.filter(isPerson) });
   if (people.entries.length === 0) return null;
   const rows = table.rows.filter((row) => !isPerson(row) && row.cells('members', 'member-of').length > 0);
-  // A member whom the file does not know has no mail address: no rule can ask about it.
+  // A member that is not in the file has no email address, so no rule can refer to it.
   const members = readGroups({ ...table, rows }, namesOf(people.entries));
   const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
   const groupsOf = (key: string): readonly string[] => groups.get(key) ?? [];
@@ -59,9 +60,9 @@ function namesOf(people: readonly ListEntry[]): KnownNames {
 
 export interface ListFile {
   readonly bytes: Uint8Array;
-  /** Null: as the file shows. */
+  /** Null to detect it. */
   readonly encoding: Encoding | null;
-  /** Titles of columns that are taken besides the usual ones. */
+  /** The headers of additional columns to import. */
   readonly columns: readonly string[];
 }
 
@@ -73,9 +74,9 @@ export interface ReadList extends ReadRows {
 interface ReadRows {
   readonly kind: ListKind;
   readonly entries: readonly ListEntry[];
-  /** Attributes that rules can ask about. */
+  /** The attributes available to rules. */
   readonly attributes: readonly string[];
-  /** Titles of columns that are not taken. */
+  /** The headers of ignored columns. */
   readonly leftOut: readonly string[];
   readonly problems: readonly LineProblem[];
   readonly withoutAddress: number;
@@ -89,7 +90,7 @@ export function readList({ bytes, encoding, columns }: ListFile, known: KnownNam
   };
 }
 
-/** `rows`: with the titles first. */
+/** `rows` starts with the header row. */
 export function readRows(rows: readonly TableRow[], wanted: readonly string[], known: KnownNames): ReadRows {
   const table = parseTable(rows, wanted);
   const whole = table.columns.some(({ job }) => job === 'members') ? readWholeDirectory(table) : null;
@@ -115,7 +116,7 @@ export function readRows(rows: readonly TableRow[], wanted: readonly string[], k
 const firstOf = ([first]: readonly LineProblem[]): string | null =>
   first ? `line ${first.line}: ${first.message}.` : null;
 
-/** A column of members tells it; or one group in each line, and nothing else about the person. */
+/** A group list has a members column, or one group per row and nothing else about the user. */
 function kindOf({ columns }: ParsedTable): ListKind {
   const has = (job: string): boolean => columns.some((column) => column.job === job);
   if (has('members')) return 'groups';

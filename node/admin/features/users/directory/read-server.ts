@@ -1,4 +1,4 @@
-/** People or groups as a directory server has them now (LDAP, Active Directory). */
+/** Reads users or groups from a directory server (LDAP, Active Directory). */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
@@ -18,26 +18,26 @@ export interface ServerRequest {
   /** `ldap://host:port` or `ldaps://host:port`. */
   readonly server: string;
   readonly startTls: boolean;
-  /** PEM; null: a public authority. */
+  /** The CA in PEM format; null for a public CA. */
   readonly authority: string | null;
-  /** Null: anonymous. Nothing of it is kept. */
+  /** Null for an anonymous bind. The credentials are not stored. */
   readonly user: { readonly dn: string; readonly password: string } | null;
-  /** As `DirectorySearch` has it. */
+  /** The servers to which referrals are followed; see `DirectorySearch`. */
   readonly follow: readonly string[];
-  /** Empty: where the directory says that its entries are. */
+  /** If empty, the directory's own naming context is used. */
   readonly base: string;
-  /** RFC 4515; empty: everybody with a mail address, or all groups. */
+  /** An RFC 4515 filter. If empty, all users with an email address, or all groups. */
   readonly filter: string;
   readonly what: 'people' | 'groups';
-  /** Attributes that are taken besides the usual ones; what is no name of one is passed over. */
+  /** Additional attributes to read. Invalid names are ignored. */
   readonly columns: readonly string[];
 }
 
 const ENTRIES_MAX = 200_000;
-const ANSWER_BYTES_MAX = 48 * 1024 * 1024; // Of 100,000 people with five groups each; what processes say to each other ends at 64 MB.
+const ANSWER_BYTES_MAX = 48 * 1024 * 1024; // 100,000 users with five groups each; IPC messages are limited to 64 MB.
 const TIMEOUT_MS = 60_000;
 
-/** No `!`: of a class that OpenLDAP does not know, it makes the whole filter match nobody. */
+/** Avoid `!`: with a class that OpenLDAP does not know, it makes the whole filter match nothing. */
 const FILTERS = {
   people: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)))',
   logins: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)(userPrincipalName=*)))',
@@ -45,12 +45,12 @@ const FILTERS = {
     '(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))',
 };
 
-/** What is read of people besides, and stands in no file. */
+/** Attributes that are read but not exported. */
 const ALSO = { people: [...KIND_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES], groups: [] };
 
 export interface ReadFile {
   readonly file: Uint8Array;
-  /** Other servers that the directory refers to for more, and that `follow` does not name. */
+  /** Referrals to servers that `follow` does not list. */
   readonly notAsked: readonly string[];
 }
 
@@ -81,10 +81,10 @@ export const serverOf = ({
   bytesMax: ANSWER_BYTES_MAX,
 });
 
-/** `also`: attributes that are no columns of the file. */
+/** `also` lists attributes that are read but are not columns of the file. */
 export async function searchServer(
   fetch: Pick<FetchPort, 'searchDirectory'>,
-  request: ServerRequest & { /** Only so many of them. */ readonly entriesMax?: number },
+  request: ServerRequest & { /** Limits the number of entries. */ readonly entriesMax?: number },
   also: readonly string[] = [],
 ): Promise<DirectoryResult> {
   const { what, columns, entriesMax, follow } = request;
@@ -120,7 +120,10 @@ export async function searchServer(
 
 const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
 
-/** Entries that have certificates, with these and `also` alone. More than one answer holds are asked for by the first letter of `mail`. */
+/**
+ * Reads the entries that have certificates, with only those and the `also` attributes. If the result is too large, the
+ * search is split by the first character of `mail`.
+ */
 export async function searchCertificates(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: Omit<ServerRequest, 'what'>,
@@ -150,7 +153,7 @@ export async function searchCertificates(
 
 const isAttribute = (name: string): boolean => /^[a-z][a-z0-9-]{0,99}$/i.test(name); // RFC 4512 §1.4
 
-/** As Node and OpenSSL name what is wrong with a certificate. */
+/** Matches Node's and OpenSSL's certificate error codes. */
 export const isOfCertificate = ({ code = '' }: FetchFailure): boolean =>
   /CERT|ISSUER|SIGNATURE|ALTNAME/.test(code);
 

@@ -1,4 +1,4 @@
-/** A list of people: one line each, or one for each of their groups. */
+/** Reads a user list, which has one row per user or one per group membership. */
 
 import { accountKey, displayNameKey, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
@@ -11,7 +11,7 @@ import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 export interface ReadEntries {
   readonly entries: readonly ListEntry[];
   readonly problems: readonly LineProblem[];
-  /** Lines about somebody without a mail address, as accounts of programs. */
+  /** Number of rows without an email address, such as service accounts. */
   readonly withoutAddress: number;
 }
 
@@ -57,7 +57,7 @@ export function readUsers({ rows }: ParsedTable): ReadEntries {
   return { entries, problems: [...problems, ...groups.problems], withoutAddress };
 }
 
-/** By which lists of groups may call the person. None may pass for a mail address. */
+/** The other names by which group lists may refer to the user. None of them may look like an email address. */
 function otherNamesOf(row: Row): string[] {
   const accounts = row.cells('attribute').filter(({ title }) => normaliseHeader(title) === 'uid');
   return [...row.cells('known-as'), ...accounts].flatMap(({ title, text }) =>
@@ -68,9 +68,9 @@ function otherNamesOf(row: Row): string[] {
   );
 }
 
-/** The column says what kind of name it is, never the text. */
+/** The kind of name is determined by the column, never by the text. */
 function keysOf(title: string, name: string): string[] {
-  // Seats find their account by the name as the server spells it.
+  // Seats find their account by the DN as the server spells it.
   if (isPlaceTitle(title)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
   const kind = normaliseHeader(title);
   if (kind === 'uid') return valuesIn(name).map(accountKey);
@@ -79,7 +79,7 @@ function keysOf(title: string, name: string): string[] {
   return name.includes('@') ? [] : [displayNameKey(name)];
 }
 
-/** The name to sign in with is one only where nothing else is: it may look like an address, and be none. */
+/** The login name is used only if there is no other address, since it may merely look like one. */
 function addressesOf(row: Row): ReturnType<typeof addressesIn> {
   const found = row.cells('address', 'other-address').map(({ text }) => addressesIn(text));
   const addresses = [...new Set(found.flatMap((item) => item.addresses))];

@@ -1,4 +1,4 @@
-/** What rules see of a person: every attribute and group, where it is from and how old, and which rules ask for it. */
+/** What the rules see of a user: each attribute and group, its source and age, and the rules that use it. */
 
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
@@ -6,28 +6,28 @@ import type { GroupPath } from '#domain/users/nested-groups.ts';
 import type { DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** A list, or a directory that was asked now. */
+/** An imported list, or a directory that was just queried. */
 export interface PersonSource {
   readonly kind: 'list' | 'directory';
   readonly name: string;
-  /** Of the last change of the list, or of the answer; null: there was none. */
+  /** When the list last changed or the directory responded; null if it has not. */
   readonly atMs: number | null;
   readonly attributes: PersonFacts['attributes'];
-  /** Of a list, those that it has the person in itself. */
+  /** For a list, only the user's direct groups. */
   readonly groups: readonly string[];
-  /** Why the directory says nothing now; empty: it does, or is a list. */
+  /** Why the directory is not responding; empty if it is, and for a list. */
   readonly silence: string;
 }
 
 export interface PersonView extends PersonFacts {
-  /** `through` is null also where a directory has said that the person is in it. */
+  /** How the user belongs to each group. `through` is also null for a membership reported by a directory. */
   readonly ways: readonly GroupPath[];
   readonly sources: readonly PersonSource[];
-  /** Of the rules in force that ask about groups and attributes. */
+  /** The published rules' conditions on groups and attributes. */
   readonly rules: readonly UserCondition[];
 }
 
-/** `addresses`: all that lead to the person. `facts`: as the rules see them. */
+/** `addresses` are all addresses that resolve to the user, and `facts` is what the rules see. */
 export function userView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],

@@ -1,4 +1,4 @@
-/** Certificates of our people in the directory of the company, where Outlook and other mail programs find them. */
+/** Publishes our users' certificates to the company directory, where Outlook and other mail clients find them. */
 import {
   DIRECTORY_CERTIFICATES_STREAM,
   directoryCertificatesDecider,
@@ -12,8 +12,8 @@ import { noAnswer, searchServer, serverOf } from './read-server.ts';
 
 type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
 
-const FIRST = 20; // Enough to see what it is about.
-const ENTRIES_PER_BATCH = 200; // What was written is recorded, even if the server goes away then.
+const FIRST = 20; // Enough for a preview.
+const ENTRIES_PER_BATCH = 200; // Each batch is recorded, even if the server fails afterwards.
 
 export async function previewCertificates(
   deps: Deps,
@@ -39,16 +39,16 @@ export async function writePlanned(
 ): Promise<CertificatesPreview> {
   const refused: string[] = [];
   for (let at = 0; at < plan.entries.length; at += ENTRIES_PER_BATCH) {
-    const some = plan.entries.slice(at, at + ENTRIES_PER_BATCH);
+    const batch = plan.entries.slice(at, at + ENTRIES_PER_BATCH);
     const end = await deps.fetch.changeDirectory({
       ...serverOf(request),
-      changes: some.map(({ change }) => change),
+      changes: batch.map(({ change }) => change),
     });
     if (end.kind !== 'ok') throw noAnswer(end);
     const not = new Map(end.refused.map(({ dn, detail }) => [dn, detail]));
-    for (const { name, change } of some)
+    for (const { name, change } of batch)
       if (not.has(change.dn)) refused.push(`${name}: ${not.get(change.dn)}`);
-    const entries = some
+    const entries = batch
       .filter(({ change }) => !not.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
     const command = {

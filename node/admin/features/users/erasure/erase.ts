@@ -1,8 +1,10 @@
 /**
- * Carries an erasure out: records what goes, takes each thing out of use, deletes the data keys, looks again, signs the statement.
+ * Performs an erasure: records what will be erased, takes each item out of use, deletes the data keys, checks again and
+ * signs the statement.
  *
- * Each step may be done twice, so whoever finds an erasure under way goes on with it. Things are out of use before their data key
- * goes: no mail meets a key that does not open. A mail that is on its way may still make a password, hence the second look.
+ * Every step is idempotent, so any gateway can resume an erasure in progress. Items are taken out of use before their
+ * data key is deleted, so no message encounters a key that cannot be decrypted. A message in flight may still create a
+ * password, hence the second check.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -36,14 +38,14 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { type FindDeps, findPersonalData } from './find-personal-data.ts';
 
-const SETTLE_MS = 1000; // Between sealing a secret and recording it lie milliseconds.
+const SETTLE_MS = 1000; // Only milliseconds pass between sealing a secret and recording it.
 const ROUNDS_MAX = 5;
 
 export interface EraseDeps extends FindDeps {
   readonly authority: Pick<CertificateAuthority, 'revoke'>;
 }
 
-/** `known`: what remains, as far as only the caller knows it; null: only one that is under way is finished. */
+/** `known` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
 export async function executeErasure(
   deps: EraseDeps,
   address: string,
@@ -54,7 +56,7 @@ export async function executeErasure(
   for (let round = 0; round < ROUNDS_MAX; round++) {
     await awaitReadModels(deps);
     const mayBegin = round === 0 && known !== null;
-    // Another gateway has finished it: what is there now came afterwards.
+    // Another gateway has finished it, so any data found now is newer.
     if (!mayBegin && !deps.models.erasures.lastOf(address)?.underWay) return;
     const { goes, remains } = await findPersonalData(deps, address);
     const now = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
@@ -67,7 +69,7 @@ export async function executeErasure(
       await perform(deps, erasureDecider, stream, { type: 'EndErasure', statement, at: now.atMs }, now);
       return;
     }
-    // Nothing names the data key of an imported key any more once that is out of use: the list of the log does.
+    // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
     const due = { ...goes, 'data-key': all.goes['data-key'] ?? [] };
     const step = steps(deps, address, all.goes);
     for (const kind of ERASED_KINDS)
@@ -83,7 +85,7 @@ export async function executeErasure(
 
 type Step = (id: string, by: Actor) => Promise<unknown>;
 
-/** A refusal means that the thing has changed meanwhile: the next look finds what is left of it. */
+/** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
 function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKind, Step> {
   const { ledger, models, keys } = deps;
   const at = deps.nowMs();
@@ -105,7 +107,7 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
       return run(reachDecider, reachStream(target), { type: 'UnassignKey', target, key, at }, by);
     },
     async 'own-certificate'(id, by) {
-      // Partners must stop encrypting to a key that nobody has.
+      // External senders must stop encrypting to a key that no longer exists.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
         await deps.authority.revoke(id, 'cessationOfOperation', {
           ...by,
@@ -146,20 +148,20 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
   };
 }
 
-/** What stands before the first space, and the rest. */
+/** Splits at the first space. */
 const halves = (id: string): [string, string] => [
   id.slice(0, id.indexOf(' ')),
   id.slice(id.indexOf(' ') + 1),
 ];
 
-/** A public key whose private key nobody has. */
+/** A public key whose private key has been discarded. */
 function deadKey(): string {
   const { privateKey, publicKey } = newBoxKey();
   privateKey.fill(0);
   return toBase64Url(publicKey);
 }
 
-/** Letters that went out as PDF may lie on the webmail servers, too, where their password would still open them. */
+/** Messages sent as PDF may also be stored on the webmail servers, where their password would still open them. */
 async function closePdfMailboxes(deps: EraseDeps, address: string, goes: Erasable): Promise<void> {
   const servers = deps.models.webmail.servers().map(({ name }) => name);
   if (servers.length === 0) return;

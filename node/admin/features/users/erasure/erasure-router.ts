@@ -1,4 +1,4 @@
-/** Procedures about the erasure of a person's or partner's data. */
+/** Procedures for erasing an internal or external user's data. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';

@@ -1,4 +1,4 @@
-/** Erasure for the admin server: what has to be true before it begins, its proof, and the end of one that broke off. */
+/** Erasure in the admin server: its preconditions, its proof, and resuming an interrupted one. */
 
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -25,27 +25,27 @@ import { findPersonalData } from './find-personal-data.ts';
 export interface ErasurePreview {
   /** Canonical, in lower case. */
   readonly address: string;
-  /** False: nothing is held that can be erased. */
+  /** False if there is no erasable data. */
   readonly isPossible: boolean;
   readonly goes: readonly { readonly kind: ErasedKind; readonly count: number }[];
   readonly remains: readonly Remaining[];
   readonly follows: readonly Consequence[];
-  /** Of the same person, as far as lists know: each is erased by itself. */
+  /** The same user's other addresses, according to the lists. Each must be erased separately. */
   readonly otherAddresses: readonly string[];
-  /** Mails from or to it that are queued or held, and gateways that did not say what they have. */
+  /** Number of queued or quarantined messages from or to the address, and the gateways that did not respond. */
   readonly waiting: { readonly mails: number; readonly silent: readonly string[] };
 }
 
 export interface ErasureRow {
   readonly address: string;
-  /** Of the statement in the log; null while it is under way. */
+  /** The statement's position in the event log; null while the erasure is in progress. */
   readonly position: string | null;
   readonly atMs: number;
   readonly actor: string;
   readonly reason: string;
 }
 
-const INTERRUPTED_MS = 60_000; // Until then the gateway that began it is thought to be at work.
+const INTERRUPTED_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
 interface ErasureDeps extends EraseDeps {
   readonly queue: Pick<QueueService, 'heldEverywhere' | 'queuedEverywhere'>;
@@ -58,7 +58,7 @@ export function erasureService(deps: ErasureDeps) {
   return {
     preview: ({ address }: { address: string }): Promise<ErasurePreview> =>
       previewOf(deps, address).catch(throwRefusal),
-    /** `confirm`: the address once more. Refused while mail waits, unless `despiteWaiting`. */
+    /** `confirm` must repeat the address. Fails while messages are pending, unless `despiteWaiting` is set. */
     async erase(
       request: { address: string; confirm: string; despiteWaiting: boolean },
       by: Actor,
@@ -82,7 +82,7 @@ export function erasureService(deps: ErasureDeps) {
         .all()
         .sort((a, b) => Number(b.position - a.position))
         .map(rowOf),
-    /** The signed statement of the last erasure of the address, or of that at `position`, as a text file. */
+    /** The signed statement of the address's latest erasure, or of the one at `position`, as a text file. */
     async proof({ address: input, position }: { address: string; position: string | null }): Promise<string> {
       const address = addressKey(addressOf(input));
       const ended = erasures.all().filter((item) => item.address === address && item.underWay === null);
@@ -144,7 +144,7 @@ async function waitingOf({ queue }: ErasureDeps, address: string): Promise<Erasu
   let mails = -lists[1].rows.filter(
     (row) => isTheirs(row) && (heldIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
   ).length;
-  // The search also finds longer addresses. What it did not list is counted.
+  // The search also matches longer addresses. Matches beyond the first page are counted regardless.
   for (const { rows, total } of lists) mails += total - rows.filter((row) => !isTheirs(row)).length;
   return { mails, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
 }
@@ -161,7 +161,7 @@ function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
   );
 }
 
-/** Finishes erasures that broke off, in the name of who began them. */
+/** Resumes interrupted erasures on behalf of the operator who started them. */
 export async function finishErasures(deps: EraseDeps, leads: () => Promise<boolean>): Promise<void> {
   for (const { address, actor, reason, underWay } of deps.models.erasures.all()) {
     if (!underWay || deps.nowMs() - underWay.at < INTERRUPTED_MS) continue;

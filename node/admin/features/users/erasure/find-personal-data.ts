@@ -1,4 +1,4 @@
-/** Everything that is held about one address: what an erasure takes, and what it has to leave. docs/operations/erasure.md says why. */
+/** Finds all data about one address: what an erasure removes and what it must keep. docs/operations/erasure.md explains why. */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
@@ -12,13 +12,13 @@ import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /**
- * Which keys and certificates go with an address, and which must stay.
+ * The keys and certificates that are erased with an address, and counts of those that must stay.
  *
- * What another address needs stays: without it that one's mail could leave unencrypted. What is revoked or distrusted stays: once
- * forgotten, the next mail could bring it back as good.
+ * Anything that another address needs is kept, or that address's mail could leave unencrypted. Anything revoked or
+ * distrusted is kept, or the next message could bring it back as valid.
  */
 export interface PersonalKeys {
-  /** Also the records of an OpenPGP key from before it was renewed. */
+  /** Includes the records of an OpenPGP key from before its renewal. */
   readonly privateKeys: readonly OwnKey[];
   readonly ownCertificates: string[];
   readonly certificates: string[];
@@ -28,7 +28,7 @@ export interface PersonalKeys {
   readonly counts: { shared: number; blocked: number; foreign: number; imported: number };
 }
 
-/** `address`: its `addressKey`. */
+/** `address` must be an `addressKey`. */
 function personalKeys(models: ReadModels, address: string): PersonalKeys {
   const isTheirs = ({ facts: { owner } }: OwnKey): boolean =>
     owner.kind === 'person' && addressKey(owner.address) === address;
@@ -67,7 +67,7 @@ function addCertificates(models: ReadModels, address: string, held: PersonalKeys
     const assigned = assignedElsewhere(models, `smime/${sha256}`, address);
     const hasKey = (owners: readonly string[]): boolean =>
       ownKeyFor(models, { ...facts, addresses: owners }) !== null;
-    // With its only private key it is of no use to anybody, whomever else it names.
+    // Once its only private key is erased, the certificate is useless, whatever other addresses it contains.
     const dies = hasKey([address]) && !hasKey(others);
     if (!dies && others.length + assigned.length > 0) held.counts.shared += 1;
     else if (origin === 'own-ca') held.ownCertificates.push(sha256);
@@ -78,7 +78,7 @@ function addCertificates(models: ReadModels, address: string, held: PersonalKeys
   }
 }
 
-/** Not those that were erased since it came: else a key of two addresses could never go. */
+/** Ignores addresses erased since the key arrived; otherwise a key with two addresses could never be erased. */
 function othersNamed(
   models: ReadModels,
   addresses: readonly string[],
@@ -103,7 +103,7 @@ export interface PersonalData {
   readonly remains: readonly Remaining[];
 }
 
-/** `address`: its `addressKey`. */
+/** `address` must be an `addressKey`. */
 export async function findPersonalData(deps: FindDeps, address: string): Promise<PersonalData> {
   const { models } = deps;
   const keys = personalKeys(models, address);
@@ -141,7 +141,7 @@ export async function findPersonalData(deps: FindDeps, address: string): Promise
   return { goes, remains: await remainsOf(deps, address, keys, goes) };
 }
 
-/** Those that seal something count also when this gateway's vault does not have them yet. */
+/** A subject that seals something is included even if this gateway's vault does not have it yet. */
 async function subjectsOf(
   { ledger }: ServiceDeps,
   address: string,
@@ -171,7 +171,7 @@ async function remainsOf(
   const hasSecrets = goes['data-key'] !== undefined;
   addRemaining('log', true);
   addRemaining('backups', true);
-  // Each gateway of a cluster has its own settings; none may be longer.
+  // Each gateway in a cluster has its own settings, so report the maximum.
   counted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
   counted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
   addRemaining('memory', hasSecrets);
@@ -203,7 +203,7 @@ async function remainsOf(
   return remains;
 }
 
-/** Those of connected directories, and those in which it is a second address of another row. */
+/** The lists of synchronised directories, and those in which the address is another entry's alias. */
 function listsThatStay({ directory }: ReadModels, address: string): string[] {
   const others = directory.peopleNamed(address).filter((name) => name !== entryKey(address));
   const stays = directory.lists().filter(({ directory: from, entries }) => {

@@ -1,4 +1,4 @@
-/** Procedures about who reads the mail of absent people. */
+/** Procedures for delegates, who read the mail of absent users. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

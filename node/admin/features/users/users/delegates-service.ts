@@ -1,4 +1,4 @@
-/** Deputies of absent people, from the read models; changes by their decider. */
+/** Reads delegates from the read models and changes them through their decider. */
 
 import { deputyDecider, deputyStream, formsCycle } from '#domain/users/deputy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -6,16 +6,16 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import { addressOf } from './parse-address.ts';
 
 export interface DeputyRow {
-  /** Of the absent one. */
+  /** The absent user's address. */
   readonly address: string;
   readonly deputy: string;
   readonly fromMs: number;
   /** Exclusive. */
   readonly untilMs: number;
-  /** The absent one gets the mail, too. */
+  /** Whether the absent user also receives the mail. */
   readonly keepsMail: boolean;
   readonly withPrivate: boolean;
-  /** Now, and not only later. */
+  /** Whether the period has started. */
   readonly isActive: boolean;
 }
 
@@ -31,7 +31,7 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
     throw new AdminRefusal('not-allowed', `${address} is not in any of your mail domains.`);
   };
   return {
-    /** Present and future ones, by the address of the absent one. */
+    /** Current and future delegations, sorted by the absent user's address. */
     async list(): Promise<readonly DeputyRow[]> {
       const now = nowMs();
       return [...models.deputies.all()]
@@ -44,7 +44,7 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
           isActive: from <= now,
         }));
     },
-    /** Takes the place of an earlier one for the same person. */
+    /** Replaces any earlier delegation for the same user. */
     async appoint({ fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest, by: Actor) {
       const [address, deputy] = [ours(names.address), ours(names.deputy)];
       if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))

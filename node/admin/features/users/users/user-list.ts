@@ -1,17 +1,14 @@
-/**
- * People out of a list that a directory or a spreadsheet has written: LDIF (RFC 2849), or a table with a line of titles above
- * it or none.
- */
+/** Parses users from a directory or spreadsheet export: LDIF (RFC 2849), or a table with or without a header row. */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { readTable, textOf } from '#node/admin/server/api/read-table.ts';
 
 export interface ListedUser {
-  /** As it stands there; not judged yet. */
+  /** As written; not yet validated. */
   readonly address: string;
   readonly name: string;
 }
 
-/** Titles in English, German, Dutch and as Active Directory and Exchange write them. */
+/** Headers in English, German and Dutch, and as written by Active Directory and Exchange. */
 const ADDRESS_TITLE =
   /^(?:e-?mail(?:[- ]?(?:address|adresse|adres))?|mail|smtp|primarysmtpaddress|userprincipalname|upn)$/i;
 const NAME_TITLE =
@@ -33,7 +30,7 @@ function ofTable(rows: readonly (readonly string[])[]): ListedUser[] {
   return trimmed.slice(at + 1).flatMap((row) => {
     const column = addressColumn >= 0 ? addressColumn : row.findIndex((cell) => cell.includes('@'));
     const address = row[column] ?? '';
-    // Without titles the name stands beside the address.
+    // Without headers, the name is the first other column.
     const name = nameColumn >= 0 ? row[nameColumn] : at < 0 ? row.find((_, index) => index !== column) : '';
     return address === '' ? [] : [{ address, name: name ?? '' }];
   });

@@ -1,4 +1,4 @@
-/** Procedures about our people and the mail domains that are ours. */
+/** Procedures for internal users and mail domains. */
 
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
@@ -16,7 +16,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB: an LDIF with photos is cut by its exporter.
+const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB; export LDIF without photos.
 const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
 const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
 

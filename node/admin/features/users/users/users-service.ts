@@ -1,4 +1,4 @@
-/** People and mail domains of the admin server, from the read models; changes by their deciders. */
+/** Reads users and mail domains from the read models and changes them through their deciders. */
 
 import { mailDomainDecider, mailDomainStream, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -24,7 +24,7 @@ export interface PersonRow {
   readonly address: string;
   readonly name: string;
   readonly enrolled: boolean;
-  /** 1: has such keys. Revoked and ended ones count, too: the next mail brings others. */
+  /** 1 if the user has such keys, even revoked or expired ones, since the next message creates new ones. */
   readonly smime: number;
   readonly openpgp: number;
   readonly sinceMs: number;
@@ -35,31 +35,29 @@ export type MailLanguage = 'en' | 'de' | 'nl' | 'fr';
 export interface MailDomainRow {
   readonly domain: string;
   readonly organisation?: string;
-  /** Of the status and the reports that its people get. */
+  /** The language of the status texts and reports that its users receive. */
   readonly language: MailLanguage;
-  /** How recipients in it are judged before a mail from outside is taken. */
+  /** How its recipients are verified before incoming mail is accepted. */
   readonly recipientCheck: RecipientCheck;
-  /** Whether the key server gives the keys of its people to strangers; null: this gateway has none. */
+  /** Whether the key server publishes its users' keys; null if this gateway has no key server. */
   readonly published: boolean | null;
   readonly people: number;
   readonly sinceMs: number;
 }
 
-/** What became of one line of a list. */
+/** The result for one row of a list. */
 export interface EnrolledEntry {
   readonly address: string;
   readonly outcome: 'enrolled' | 'already-known' | 'refused';
-  /** Why it was refused. */
+  /** Why it was rejected. */
   readonly note: string;
 }
 
-// ── Policy ──────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-const PEOPLE_MAX = 10_000; // In one request: some seconds.
-const AT_ONCE = 50; // They share the writes to the disk.
+const PEOPLE_MAX = 10_000; // Per request; takes a few seconds.
+const AT_ONCE = 50; // Concurrent commands share disk writes.
 const NAME_CHARS_MAX = 200;
 
-/** Gives everybody in a list a seat; each line has its own result. */
+/** Gives every user in a list a seat. Each row has its own result. */
 async function enrollList(deps: ServiceDeps, bytes: Uint8Array, by: Actor): Promise<EnrolledEntry[]> {
   const people = parseUserList(bytes);
   if (people.length > PEOPLE_MAX)
@@ -125,15 +123,15 @@ export function usersService(deps: ServiceDeps) {
       const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
       const stream = personStream(canonical);
       const person = await perform(deps, personDecider, stream, command, by);
-      // From now on an operator answers for the seat.
+      // From now on, the seat is managed by operators rather than a directory.
       if (person.status === 'enrolled' && person.link) {
         const own = { ...by, requestId: `${by.requestId}|link` };
         await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
       }
     },
-    /** Everybody in a CSV or LDIF file; who is refused does not stop the others. */
+    /** Enrols everyone in a CSV or LDIF file. A rejected row does not stop the others. */
     enrollList: ({ bytes }: { bytes: Uint8Array }, by: Actor) => enrollList(deps, bytes, by),
-    /** Takes the seat; keys stay for reading old mail. */
+    /** Removes the seat. The keys are kept for decrypting old mail. */
     async withdraw({ address }: { address: string }, by: Actor) {
       const canonical = addressOf(address);
       await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
@@ -152,7 +150,7 @@ export function usersService(deps: ServiceDeps) {
         }),
       );
     },
-    /** `organisation`: absent: the first one. */
+    /** `organisation` defaults to the first one. */
     async addDomain(
       { domain, organisation }: { domain: string; organisation?: string | undefined },
       by: Actor,
