@@ -6,7 +6,7 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import { securityHeaders, styleNonce } from '#node/platform/http/security-headers.ts';
 
 const START_PAGE = 'index.html';
-const NONCE_PLACE = '__STYLE_NONCE__';
+const NONCE_PLACEHOLDER = '__STYLE_NONCE__';
 const YEAR_SECONDS = 365 * 86_400; // Files under assets/ have a content hash in their name.
 
 const NOT_BUILT = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
@@ -28,7 +28,7 @@ export async function serveAdminUi(app: FastifyInstance, root: string, tls: bool
       .headers(securityHeaders(tls, nonce))
       .header('cache-control', 'no-store')
       .type('text/html; charset=utf-8')
-      .send(html.replaceAll(NONCE_PLACE, nonce));
+      .send(html.replaceAll(NONCE_PLACEHOLDER, nonce));
   };
 
   if (html !== null) {
@@ -39,8 +39,11 @@ export async function serveAdminUi(app: FastifyInstance, root: string, tls: bool
       preCompressed: true,
       allowedPath: (path) => !path.endsWith(`/${START_PAGE}`),
       setHeaders: (reply, path) => {
-        const lasting = path.includes('/assets/');
-        reply.header('cache-control', lasting ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache');
+        const isImmutable = path.includes('/assets/');
+        reply.header(
+          'cache-control',
+          isImmutable ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache',
+        );
       },
       cacheControl: false,
     });

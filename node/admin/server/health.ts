@@ -67,9 +67,9 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
   });
 }
 
-async function statusOrNull(port: StatusService): Promise<GatewayStatus | null> {
+async function statusOrNull(service: StatusService): Promise<GatewayStatus | null> {
   try {
-    return await port.status();
+    return await service.status();
   } catch (error) {
     if (error instanceof AdminRefusal) return null;
     throw error;
@@ -133,7 +133,7 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
     'code',
     'severity',
   ]);
-  const ends = gauge(
+  const expiries = gauge(
     'expiry_timestamp_seconds',
     'When the first certificate, key or CRL of each kind expires',
     ['kind'],
@@ -143,12 +143,12 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
     'When the newest verified backup started; 0 if there is none',
   );
   return (status) => {
-    for (const item of [alarms, ends]) item.reset();
+    for (const item of [alarms, expiries]) item.reset();
     if (status === null) return;
     backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
     for (const { code, severity } of allAlerts(status, Date.now())) alarms.inc({ code, severity });
     for (const [kind, atMs] of Object.entries(status.firstEndsMs))
-      ends.set({ kind }, Math.floor(atMs / 1000));
+      expiries.set({ kind }, Math.floor(atMs / 1000));
   };
 }
 

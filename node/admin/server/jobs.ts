@@ -20,16 +20,16 @@ import type { ServerDeps } from './services.ts';
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
 const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
 
-export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): Job[] {
+export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'poll'>): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
-  const judge = certificateValidator(models, validate, nowMs);
+  const validator = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const leader = (job: string) => () => cluster.leads(job);
   return [
     { name: 'record system actions', ...PROMPTLY, run: () => recordPendingActions(deps) },
     { name: 'record network rollbacks', ...PROMPTLY, run: rollbackRecorder(deps, applianceKeeper()) },
     { name: 'renew ACME certificates', ...PROMPTLY, run: (signal) => renewDue(deps, signal) },
-    { name: 'continue the upgrade', ...PROMPTLY, run: upgrades.look },
+    { name: 'continue the upgrade', ...PROMPTLY, run: upgrades.poll },
     {
       name: 'publish scheduled rule sets',
       intervalMs: 5 * SECOND_MS,
@@ -40,7 +40,7 @@ export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): J
       name: 'time-stamp the event log',
       intervalMs: 2 * SECOND_MS,
       runAtStart: true,
-      run: checkpointStampJob({ ...deps, judge }, leader('checkpoint-stamps')),
+      run: checkpointStampJob({ ...deps, judge: validator }, leader('checkpoint-stamps')),
     },
     {
       name: 'finish erasures',
@@ -70,7 +70,7 @@ export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): J
       name: 'start scheduled backups',
       intervalMs: MINUTE_MS,
       runAtStart: true,
-      run: () => deps.backups.look(),
+      run: () => deps.backups.poll(),
     },
     hsmHandlesJob(deps),
   ];

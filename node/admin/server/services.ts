@@ -141,10 +141,10 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
 
 function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
   const { settings, ledger, keys, models, nowMs, fetch, validate, askTraces, queue } = deps;
-  const judge = certificateValidator(models, validate, nowMs);
+  const validator = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const people = createDirectoryCache({ models, fetch, keys, nowMs });
-  const trials = dryRuns(dryRunLookups(deps, judge, people), settings.hostname, nowMs);
+  const dryRunner = dryRuns(dryRunLookups(deps, validator, people), settings.hostname, nowMs);
   const trace = clusterTraces(askTraces);
   const applier = settingsApplier(deps);
   const cloud = cloudService(deps, cloudTests(deps, askTraces));
@@ -164,7 +164,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const services = {
     status,
     alarms: alertsService(deps),
-    certificates: certificatesService({ ...deps, judge, authority }),
+    certificates: certificatesService({ ...deps, judge: validator, authority }),
     imports: importsService(deps),
     approvals: approvalsService(deps, access),
     keySearch: keySearchService(deps),
@@ -178,7 +178,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     erasure: erasureService({ ...deps, authority }),
     logExport: logExportService(ledger, nowMs),
     checkpointStamps: checkpointStampsService(deps),
-    policy: policyService(deps, trials),
+    policy: policyService(deps, dryRunner),
     decisions: decisionsService({ ...deps, ask: askTraces, traces: trace }),
     queue: guardedRelease({ ...queue, ...digestService(deps) }, deps),
     tlsOut: tlsOutService(deps),
@@ -187,7 +187,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     notices: noticesService(deps),
     domainKeys: domainKeysService({ ...deps, authority }),
     residentKeys: hsmKeysService(deps),
-    timeStamps: timeStampsService({ ...deps, judge }),
+    timeStamps: timeStampsService({ ...deps, judge: validator }),
     backups: backupService(deps, () => status.status()),
     system: systemService(deps, { status: () => status.status() }),
     serverCertificates: serverCertificatesService(deps),
@@ -198,9 +198,9 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     settings: settingsService(deps, applier),
     setup: setupService({
       ...deps,
-      taking: applier,
+      applier,
       people: usersService(deps),
-      policy: policyService(deps, trials),
+      policy: policyService(deps, dryRunner),
     }),
     operators: operatorsService(deps),
     roles: rolesService(deps),
@@ -216,7 +216,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     masterKey: masterKeyService(deps),
     mailbox: settings.tryOut ? mailboxService(deps) : null,
   };
-  return { services, trace, upgrading, stop: () => trials.stop() };
+  return { services, trace, upgrading, stop: () => dryRunner.stop() };
 }
 
 /** Sessions still waiting in the outbox do not belong in a past view. */

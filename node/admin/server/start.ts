@@ -67,7 +67,7 @@ export const start: StartProcess = async (context) => {
   );
   const deps: ServiceDeps = { ...context, ledger, keys, models, feed };
   const reader = shutdown.add(recordReader(layout));
-  const held = shutdown.add(
+  const traces = shutdown.add(
     await localTraces(
       layout,
       log,
@@ -77,32 +77,32 @@ export const start: StartProcess = async (context) => {
     ),
   );
   const gateways = shutdown.add(otherGateways(cluster));
-  const askTraces = gatewayQuerier(held, others, gateways);
-  const looks = shutdown.add(quarantineClient(layout));
-  const waiting = localQueue({ ...deps, journal, looks, traces: held });
-  const queue = clusterQueue(waiting, gateways, others.waiting);
+  const askTraces = gatewayQuerier(traces, others, gateways);
+  const quarantine = shutdown.add(quarantineClient(layout));
+  const ownQueue = localQueue({ ...deps, journal, quarantine, traces });
+  const queue = clusterQueue(ownQueue, gateways, others.waiting);
   const mailDeps = { ...deps, gateways, others, nowMs };
-  const watch = createAlertMonitor({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
+  const alertMonitor = createAlertMonitor({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
   const backups = backupRunner({ ...deps, nowMs });
-  const reading = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
-  const outbox = shutdown.add(sessionOutbox(reading, outboxFile(layout)));
-  const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
+  const baseDeps = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: alertMonitor, backups };
+  const outbox = shutdown.add(sessionOutbox(baseDeps, outboxFile(layout)));
+  const sources = { ...baseDeps, outbox, cluster, others, validate, journal, reader, askTraces, queue };
   const { services, trace, upgrading, within } = shutdown.add(createServices(sources, ACCESS_RULES));
   shutdown.add(
     await serveTraces(
       layout,
-      held,
+      traces,
       (request) =>
         services.system.answer(request) ??
         upgrading.answer(request) ??
         handleAlertEmailRequest(mailDeps, request) ??
-        serveQueueRequest(waiting, request),
+        serveQueueRequest(ownQueue, request),
       log,
     ),
   );
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
-  const lists = await startPublicServer(context, publications);
+  const crlServer = await startPublicServer(context, publications);
   const published = settings.publish ? await servePublicKeys(layout, publicKeys(models, nowMs), log) : null;
   const server = await startWebServer(context, {
     signIn: sources,
@@ -110,14 +110,14 @@ export const start: StartProcess = async (context) => {
     trace,
     publications,
     within,
-    flow: held.flow,
+    flow: traces.flow,
   });
-  shutdown.add(() => Promise.all([server.stop(), lists?.stop(), published?.close()]));
+  shutdown.add(() => Promise.all([server.stop(), crlServer?.stop(), published?.close()]));
   // After the listeners: a failed start, such as a port in use, must not use up the password that is shown only once.
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
   clearJobFolder(layout.root);
-  const alerts = alertsJob(context, watch, services.status, held.flow);
+  const alerts = alertsJob(context, alertMonitor, services.status, traces.flow);
   const jobs = startJobs(log, [alerts, ...adminJobs(sources, upgrading)]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return shutdown;

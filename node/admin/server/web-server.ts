@@ -77,7 +77,7 @@ const seesWholeGateway = (caller: Caller | null): boolean =>
   caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
 
 /** How a request is authenticated: by session cookie, or by arriving over the socket. */
-interface Entrance {
+interface RequestAuth {
   readonly tls: boolean;
   tokenOf(request: FastifyRequest): string | null;
   callerOf(request: FastifyRequest): Promise<Caller | null>;
@@ -91,7 +91,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
   const page = newApp(https, trustedProxies);
-  const cookies = cookieEntrance(signIn, https !== null);
+  const cookies = cookieAuth(signIn, https !== null);
   serveApi(page, cookies, signIn, context, deps);
   serveTokenApi(page, cookies, signIn, context, deps);
   servePublications(page, '/crl/*', deps.publications);
@@ -102,7 +102,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   page.addHook('preClose', async () => connections.end());
 
   const local = newApp(null, []);
-  serveApi(local, socketEntrance(signIn), signIn, context, deps);
+  serveApi(local, socketAuth(signIn), signIn, context, deps);
   await local.ready();
   const socket = await ownSocket(layout.webSocket, {
     onConnection: (connection) => local.server.emit('connection', connection),
@@ -152,13 +152,13 @@ function newApp(
 
 function serveApi(
   app: FastifyInstance,
-  entrance: Entrance,
+  auth: RequestAuth,
   signIn: SignIn,
   { log }: ProcessContext,
   { services, trace, flow, within }: WebDeps,
 ): void {
   app.addHook('onRequest', async (_request, reply) => {
-    reply.headers(securityHeaders(entrance.tls, null));
+    reply.headers(securityHeaders(auth.tls, null));
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
@@ -172,7 +172,7 @@ function serveApi(
     signIn,
     isSignedIn: async (request) =>
       (await mayReadMetrics(services, ACCESS_RULES, request.headers.authorization)) ||
-      seesWholeGateway(await entrance.callerOf(request)),
+      seesWholeGateway(await auth.callerOf(request)),
   });
   app.register(async (api) => {
     // Attach the hooks to the routes, so that they apply however a request spells the path.
@@ -181,7 +181,7 @@ function serveApi(
     });
     api.addHook('onRequest', async (request, reply) => {
       reply.header('cache-control', 'no-store');
-      await rejectForgedRequest(request, reply, async () => (await entrance.callerOf(request)) !== null);
+      await rejectForgedRequest(request, reply, async () => (await auth.callerOf(request)) !== null);
     });
     api.register(fastifyTRPCPlugin, {
       prefix: '/trpc',
@@ -195,7 +195,7 @@ function serveApi(
           req: FastifyRequest;
           res: FastifyReply;
         }): Promise<AdminContext> => {
-          const caller = await entrance.callerOf(req);
+          const caller = await auth.callerOf(req);
           const organisation = caller?.organisation ?? null;
           return {
             ...(organisation === null ? { services, trace } : within(organisation)),
@@ -205,8 +205,8 @@ function serveApi(
             caller,
             address: req.ip ?? 'local',
             at: req.headers[AT_HEADER]?.toString(),
-            token: entrance.tokenOf(req),
-            setToken: (token) => entrance.setToken(res, token),
+            token: auth.tokenOf(req),
+            setToken: (token) => auth.setToken(res, token),
           };
         },
         onError: ({ error, path }: { error: Error & { code?: string }; path: string | undefined }) => {
@@ -228,7 +228,7 @@ function serveApi(
 
 function serveTokenApi(
   app: FastifyInstance,
-  entrance: Entrance,
+  auth: RequestAuth,
   signIn: SignIn,
   { log }: ProcessContext,
   { services, trace, within }: WebDeps,
@@ -236,7 +236,7 @@ function serveTokenApi(
   serveRestApi(app, {
     ...{ access: ACCESS_RULES, services, log },
     describe: async () => (await import('./describe-api.ts')).describeApi(),
-    isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
+    isSignedIn: async (request) => (await auth.callerOf(request)) !== null,
     contextOf: (caller, { ip, headers }) => ({
       ...(caller.organisation === null ? { services, trace } : within(caller.organisation)),
       ...{ access: ACCESS_RULES, signIn, log, caller, address: ip, token: null, setToken: () => {} },
@@ -245,7 +245,7 @@ function serveTokenApi(
   });
 }
 
-function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
+function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
   // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
   // that terminates TLS says so in X-Forwarded-Proto.
   const cookieFor = ({ protocol }: FastifyRequest) =>
@@ -276,11 +276,11 @@ function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
   };
 }
 
-function socketEntrance(signIn: SignIn): Entrance {
+function socketAuth(signIn: SignIn): RequestAuth {
   return {
     tls: false,
     tokenOf: () => null,
-    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: shown } }) {
+    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: codeHeader } }) {
       if (authorization === undefined)
         return typeof user === 'string'
           ? { ...COMMAND_LINE, systemUser: user.slice(0, USER_CHARS_MAX) }
@@ -288,7 +288,7 @@ function socketEntrance(signIn: SignIn): Entrance {
       // RFC 7617 §2: the first colon ends the name.
       const [, name = '', password = ''] =
         /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];
-      const [run, code] = shown?.toString().split(' ') ?? [];
+      const [run, code] = codeHeader?.toString().split(' ') ?? [];
       return signIn.callerBy(name, password, run && code ? { run, code } : null);
     },
     setToken: () => {},

@@ -17,10 +17,10 @@ interface Deps {
  * Never rejects.
  */
 export async function waitForCluster({ ledger, feed }: Deps): Promise<void> {
-  const reach = async (): Promise<void> => {
+  const catchUp = async (): Promise<void> => {
     if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);
   };
-  const over = new AbortController();
-  await Promise.race([reach(), wait(WAIT_MS, null, { signal: over.signal })]).catch(() => {});
-  over.abort();
+  const controller = new AbortController();
+  await Promise.race([catchUp(), wait(WAIT_MS, null, { signal: controller.signal })]).catch(() => {});
+  controller.abort();
 }

@@ -21,9 +21,9 @@ export const readTable = (bytes: Uint8Array): string[][] =>
   rowsOf(textOf(bytes)).map(({ cells }) => [...cells]);
 
 /** Skips empty lines. */
-export function rowsOf(given: string): TableRow[] {
+export function rowsOf(input: string): TableRow[] {
   // Normalise line ends, which are mixed in concatenated files, and drop Excel's `sep=` line.
-  const text = given.replace(/\r\n?/g, '\n').replace(/^sep=.(?=\n)/i, '');
+  const text = input.replace(/\r\n?/g, '\n').replace(/^sep=.(?=\n)/i, '');
   try {
     const rows = parse(text, {
       delimiter: separatorOf(text),

@@ -134,8 +134,8 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
 };
 
-export function refusal(word: string): AdminRefusal {
-  const [code, message] = REFUSALS[word] ?? ['not-allowed', `${word.replaceAll('-', ' ')}.`];
+export function refusal(reason: string): AdminRefusal {
+  const [code, message] = REFUSALS[reason] ?? ['not-allowed', `${reason.replaceAll('-', ' ')}.`];
   return new AdminRefusal(code, message);
 }
 

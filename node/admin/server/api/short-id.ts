@@ -5,7 +5,7 @@
 import { AdminRefusal } from './admin-request.ts';
 
 /** The gateway and epoch that precede the unique part, shared by all of that gateway's messages. */
-const SHARED = /^[a-z0-9-]+\.\d+\./;
+const SHARED_PREFIX = /^[a-z0-9-]+\.\d+\./;
 const OWN_CHARS_MIN = 4; // Fewer may be a typo, which could select the only waiting message by mistake.
 const CANDIDATES_MAX = 10;
 
@@ -15,30 +15,30 @@ interface Candidate {
 }
 
 /** All matching candidates. A full ID matches only itself. */
-export function fitting<C extends Candidate>(typed: string, candidates: readonly C[]): C[] {
-  const exact = candidates.find(({ id }) => id === typed);
+export function matchShortId<C extends Candidate>(input: string, candidates: readonly C[]): C[] {
+  const exact = candidates.find(({ id }) => id === input);
   if (exact) return [exact];
-  const own = typed.replace(SHARED, '');
-  const fits = (id: string): boolean =>
-    own === typed ? id.replace(SHARED, '').startsWith(typed) : id.startsWith(typed);
-  return own.length < OWN_CHARS_MIN ? [] : candidates.filter(({ id }) => fits(id));
+  const own = input.replace(SHARED_PREFIX, '');
+  const isMatch = (id: string): boolean =>
+    own === input ? id.replace(SHARED_PREFIX, '').startsWith(input) : id.startsWith(input);
+  return own.length < OWN_CHARS_MIN ? [] : candidates.filter(({ id }) => isMatch(id));
 }
 
 /** The single match. Throws with the message `notFound` if there is none, and lists the matches if there are several. */
 export function resolveShortId<C extends Candidate>(
-  typed: string,
+  input: string,
   candidates: readonly C[],
-  none: string,
+  notFound: string,
 ): C {
-  const meant = fitting(typed, candidates);
-  const [only, ...others] = meant;
-  if (only === undefined) throw new AdminRefusal('unknown', none);
+  const matches = matchShortId(input, candidates);
+  const [only, ...others] = matches;
+  if (only === undefined) throw new AdminRefusal('unknown', notFound);
   if (others.length === 0) return only;
-  const named = meant
+  const named = matches
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));
   throw new AdminRefusal(
     'malformed',
-    `${typed} matches ${meant.length} entries; specify one of them: ${named.join('; ')}`,
+    `${input} matches ${matches.length} entries; specify one of them: ${named.join('; ')}`,
   );
 }

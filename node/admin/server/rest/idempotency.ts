@@ -22,8 +22,8 @@ import type { KeyedRequest } from './tokens-types.ts';
 
 const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes this long, so the gateway that started it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
-const REMEMBERED_MS = 15 * 60_000; // A client that lost a response retries within minutes.
-const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
+const CACHE_TTL_MS = 15 * 60_000; // A client that lost a response retries within minutes.
+const CACHE_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
 const SCAN_EVENTS = 500;
 const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.
 const IV_BYTES = 12;
@@ -35,7 +35,7 @@ export function idempotent(
   deps: Deps,
 ): (request: KeyedRequest, run: () => Promise<string>) => Promise<{ json: string; isReplay: boolean }> {
   const { ledger, log, nowMs } = deps;
-  const memory = answerMemory();
+  const cache = responseCache();
   return async (request, run) => {
     const { actor, procedure } = request;
     const stream = apiRequestStream(derived(request, 'stream').toString('hex').slice(0, 32));
@@ -50,8 +50,8 @@ export function idempotent(
     const before = foldStream(apiRequestDecider, await ledger.readStream(stream).catch(throwRefusal));
     if (before.begun !== null && before.begun.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
-    const kept = memory.get(stream) ?? before.ended?.answer ?? null;
-    if (kept !== null) return { json: opened(request, kept), isReplay: true };
+    const stored = cache.get(stream) ?? before.ended?.answer ?? null;
+    if (stored !== null) return { json: opened(request, stored), isReplay: true };
     await refuseSecondRun(deps, before, actor).catch(throwRefusal);
 
     const attempt = before.attempts + 1;
@@ -64,25 +64,26 @@ export function idempotent(
       position,
       at: nowMs(),
     }).catch(throwRefusal);
-    if (started.kind === 'refused') throw underWay();
+    if (started.kind === 'refused') throw inProgress();
     // The caller gets the outcome even if recording it fails. A retry then finds an unfinished attempt.
-    const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>
-      record({ type: 'EndApiRequest', attempt, outcome, answer, at: nowMs() }).catch((error: Error) =>
-        log.warn({ actor, procedure, error: error.message }, 'cannot record the end of a request'),
+    const end = (outcome: RequestOutcome, response: string | null): Promise<unknown> =>
+      record({ type: 'EndApiRequest', attempt, outcome, answer: response, at: nowMs() }).catch(
+        (error: Error) =>
+          log.warn({ actor, procedure, error: error.message }, 'cannot record the end of a request'),
       );
     const json = await run().catch(async (error: unknown) => {
       await end(problemOf(error).status >= 500 ? 'interrupted' : 'refused', null);
       throw error;
     });
-    const answer = sealed(request, json);
-    memory.keep(stream, answer);
-    const mayStay = (json === 'null' || request.storesResponse) && answer.length <= SEALED_CHARS_MAX;
-    await end('done', mayStay ? answer : null);
+    const response = sealed(request, json);
+    cache.keep(stream, response);
+    const mayStore = (json === 'null' || request.storesResponse) && response.length <= SEALED_CHARS_MAX;
+    await end('done', mayStore ? response : null);
     return { json, isReplay: false };
   };
 }
 
-const underWay = (): Problem =>
+const inProgress = (): Problem =>
   new Problem('under-way', 'A request with this Idempotency-Key is in progress.');
 
 async function refuseSecondRun(
@@ -96,7 +97,7 @@ async function refuseSecondRun(
       'answer-not-kept',
       'This request has completed. Its response was not stored because it is large or may contain a secret.',
     );
-  if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw underWay();
+  if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw inProgress();
   if (await mayHaveRecorded(deps, actor, BigInt(started.position))) {
     const detail = `This request was interrupted and may have completed. See this token's events after position ${started.position}.`;
     throw new Problem('outcome-unknown', detail);
@@ -135,8 +136,8 @@ function sealed(request: KeyedRequest, json: string): string {
   );
 }
 
-function opened(request: KeyedRequest, answer: string): string {
-  const bytes = Buffer.from(answer, 'base64url');
+function opened(request: KeyedRequest, response: string): string {
+  const bytes = Buffer.from(response, 'base64url');
   const cipher = createDecipheriv('aes-256-gcm', derived(request, 'answer'), bytes.subarray(0, IV_BYTES));
   cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   return Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
@@ -145,24 +146,24 @@ function opened(request: KeyedRequest, answer: string): string {
 }
 
 /** Caches recent sealed responses, including those that must not be stored in the event log. */
-function answerMemory(): {
+function responseCache(): {
   get(stream: string): string | undefined;
-  keep(stream: string, answer: string): void;
+  keep(stream: string, response: string): void;
 } {
-  const answers = new Map<string, string>();
+  const responses = new Map<string, string>();
   let chars = 0;
   const forget = (stream: string): void => {
-    chars -= answers.get(stream)?.length ?? 0;
-    answers.delete(stream);
+    chars -= responses.get(stream)?.length ?? 0;
+    responses.delete(stream);
   };
   return {
-    get: (stream) => answers.get(stream),
-    keep(stream, answer) {
-      answers.set(stream, answer);
-      chars += answer.length;
-      setTimeout(forget, REMEMBERED_MS, stream).unref();
-      for (const oldest of answers.keys()) {
-        if (chars <= REMEMBERED_CHARS_MAX) break;
+    get: (stream) => responses.get(stream),
+    keep(stream, response) {
+      responses.set(stream, response);
+      chars += response.length;
+      setTimeout(forget, CACHE_TTL_MS, stream).unref();
+      for (const oldest of responses.keys()) {
+        if (chars <= CACHE_CHARS_MAX) break;
         forget(oldest);
       }
     },

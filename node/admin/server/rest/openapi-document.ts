@@ -73,11 +73,11 @@ export function openApiDocument(procedures: readonly Procedure[], generated: Ans
 
 function operation(
   procedure: Procedure,
-  answer: Schema | undefined,
+  response: Schema | undefined,
   named: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
   const { name, changes, input } = procedure;
-  assert(answer, `the answer of ${name} is not described`);
+  assert(response, `the answer of ${name} is not described`);
   const [topic, ...steps] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
   const access = rolesOf(procedure);
@@ -99,7 +99,7 @@ function operation(
     responses: {
       200: {
         description: 'Done.',
-        content: json(answer.type === 'null' ? answer : named(`${operationId}Answer`, answer)),
+        content: json(response.type === 'null' ? response : named(`${operationId}Answer`, response)),
       },
       '4XX': problem,
       '5XX': problem,

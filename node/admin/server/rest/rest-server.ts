@@ -70,14 +70,14 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     });
     api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: admit }, async (request, reply) => {
       const { holder, procedure } = admitted.get(request)!;
-      const { json, isReplay } = await answer(deps, holder, procedure, request);
+      const { json, isReplay } = await callProcedure(deps, holder, procedure, request);
       if (isReplay) reply.header('idempotent-replayed', 'true');
       return reply.type('application/json').send(json);
     });
   });
 }
 
-async function answer(
+async function callProcedure(
   deps: RestDeps,
   { caller, token }: TokenCaller,
   procedure: Procedure,
@@ -88,11 +88,11 @@ async function answer(
     throw new Problem('invalid-input', `${procedure.name} takes no input.`);
   const context = await deps.contextOf(caller, request);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
-  const given = request.headers['idempotency-key'];
-  if (given === undefined || !procedure.changes) return { json: await run(), isReplay: false };
+  const header = request.headers['idempotency-key'];
+  if (header === undefined || !procedure.changes) return { json: await run(), isReplay: false };
 
   // The IETF draft quotes the value; most clients do not.
-  const key = String(given).replace(/^"(.*)"$/, '$1');
+  const key = String(header).replace(/^"(.*)"$/, '$1');
   if (!IDEMPOTENCY_KEY.test(key))
     throw new Problem('invalid-input', 'An Idempotency-Key has 1 to 255 ASCII characters and no space.');
   // Validate first, so that invalid input does not consume the key.

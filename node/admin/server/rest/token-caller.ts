@@ -15,13 +15,13 @@ export interface TokenCaller {
   readonly mayReadMetrics: boolean;
 }
 
-const ENDED: Readonly<Record<Exclude<TokenRow['state'], 'valid'>, string>> = {
+const INVALID_TOKEN_MESSAGES: Readonly<Record<Exclude<TokenRow['state'], 'valid'>, string>> = {
   expired: 'This token has expired.',
   revoked: 'This token is revoked.',
   'maker-disabled': 'This token became invalid when its creator was disabled.',
 };
 
-const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } as const;
+const CLI_RIGHTS = { roles: ['administrator'], organisation: null, enabled: true } as const;
 
 /** Returns a Problem if the token is not accepted. */
 export async function tokenCaller(
@@ -33,21 +33,23 @@ export async function tokenCaller(
   if (token === undefined) return new Problem('no-token', 'The request has no token.');
   const row = await services.tokens.find(token);
   if (row === null) return new Problem('no-token', 'This token is not known.');
-  if (row.state !== 'valid') return new Problem('no-token', ENDED[row.state]);
-  const maker =
-    row.maker === 'cli' ? MACHINE : await services.operators.credential(row.maker.replace('operator/', ''));
-  if (!maker?.enabled) return new Problem('no-token', ENDED['maker-disabled']);
-  const organisation = row.organisation ?? maker.organisation;
-  if (maker.organisation !== null && maker.organisation !== organisation)
+  if (row.state !== 'valid') return new Problem('no-token', INVALID_TOKEN_MESSAGES[row.state]);
+  const creator =
+    row.maker === 'cli'
+      ? CLI_RIGHTS
+      : await services.operators.credential(row.maker.replace('operator/', ''));
+  if (!creator?.enabled) return new Problem('no-token', INVALID_TOKEN_MESSAGES['maker-disabled']);
+  const organisation = row.organisation ?? creator.organisation;
+  if (creator.organisation !== null && creator.organisation !== organisation)
     return new Problem('no-token', "This token's creator no longer has access to its organisation.");
-  const ofMaker = access.allowedFor({ ...maker, organisation });
+  const creatorProcedures = access.allowedFor({ ...creator, organisation });
   const allowed = access.procedures.filter(
-    (item) => ofMaker.has(item.name) && scopesFor(item).some((word) => row.scope.includes(word)),
+    (item) => creatorProcedures.has(item.name) && scopesFor(item).some((scope) => row.scope.includes(scope)),
   );
   return {
     token,
     mayReadMetrics:
-      organisation === null && [METRICS_SCOPE, 'read', 'all'].some((word) => row.scope.includes(word)),
+      organisation === null && [METRICS_SCOPE, 'read', 'all'].some((scope) => row.scope.includes(scope)),
     caller: {
       actor: tokenActor(row.id, row.maker),
       name: `token/${row.id}`,

@@ -16,18 +16,18 @@ import {
 import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
 import type { TokenRow } from './tokens-types.ts';
 
-const DAYS_USUAL = 90;
-const SCOPE_WORDS_MAX = 100; // Beyond this, use topic scopes.
+const DEFAULT_DAYS = 90;
+const SCOPES_MAX = 100; // Beyond this, use topic scopes.
 
 async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]> {
   const own = caller?.organisation ?? null;
   return (await services.tokens.list()).filter(({ organisation }) => own === null || organisation === own);
 }
 
-function scopeWords({ access, caller }: AdminContext): string[] {
+function availableScopes({ access, caller }: AdminContext): string[] {
   const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
-  const words = [...allowed.flatMap(scopesFor), ...(caller?.organisation === null ? [METRICS_SCOPE] : [])];
-  return [...new Set(words)].sort();
+  const scopes = [...allowed.flatMap(scopesFor), ...(caller?.organisation === null ? [METRICS_SCOPE] : [])];
+  return [...new Set(scopes)].sort();
 }
 
 export const tokensRouter = router({
@@ -37,7 +37,7 @@ export const tokensRouter = router({
 
   /** The scopes that this operator can grant. */
   scopes: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => scopeWords(ctx),
+    ({ ctx }) => availableScopes(ctx),
   ),
 
   make: change({
@@ -52,8 +52,8 @@ export const tokensRouter = router({
           .string()
           .trim()
           .regex(/^[a-z0-9][a-z0-9._-]{0,39}$/, 'up to 40 lower-case letters, digits, dots, hyphens'),
-        scope: z.array(line(100).min(1)).min(1).max(SCOPE_WORDS_MAX),
-        days: z.number().int().min(1).max(TOKEN_DAYS_MAX).default(DAYS_USUAL),
+        scope: z.array(line(100).min(1)).min(1).max(SCOPES_MAX),
+        days: z.number().int().min(1).max(TOKEN_DAYS_MAX).default(DEFAULT_DAYS),
         organisation: organisationName.optional(),
         reason: optionalReason,
       }),
@@ -63,8 +63,8 @@ export const tokensRouter = router({
       const organisation = input.organisation ?? own;
       if (own !== null && organisation !== own)
         throw new AdminRefusal('not-allowed', 'You can create tokens only for your own organisation.');
-      const known = scopeWords(ctx);
-      const unknown = scope.filter((word) => !known.includes(word));
+      const known = availableScopes(ctx);
+      const unknown = scope.filter((entry) => !known.includes(entry));
       if (unknown.length > 0) {
         const choose = 'Choose from the list in the admin UI, or from: sealgate tokens scopes';
         throw new AdminRefusal(

@@ -56,7 +56,7 @@ export type ApprovalsService = ReturnType<typeof approvalsService>;
 
 export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => number }, access: AccessRules) {
   const { approvals, operators, ownRoles } = deps.models;
-  const persons = (): Record<string, number> => {
+  const countApprovers = (): Record<string, number> => {
     const all = [...operators.all()]
       .filter(({ status }) => status === 'enabled')
       .flatMap(({ roles, ownRoles: names = [], organisation = null }) =>
@@ -72,13 +72,13 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
     /** Open requests first, then the most recent closed ones. */
     async list(viewer: Viewer): Promise<readonly ApprovalRow[]> {
       const nowMs = deps.nowMs();
-      const isHis = ({ facts }: KnownApproval): boolean =>
+      const isVisible = ({ facts }: KnownApproval): boolean =>
         viewer.seesAll ||
         [facts.by, personBehind(facts.by)].includes(viewer.actor) ||
         mayApprove(facts, viewer.acts);
-      const open = approvals.open(nowMs).filter(isHis);
+      const open = approvals.open(nowMs).filter(isVisible);
       const past = [...approvals.all()]
-        .filter((item) => !isOpen(item, nowMs) && isHis(item))
+        .filter((item) => !isOpen(item, nowMs) && isVisible(item))
         .slice(-PAST_ROWS);
       return [...open.reverse(), ...past.reverse()].map((approval) => {
         const isOwn = personBehind(approval.facts.by) === personBehind(viewer.actor);
@@ -103,12 +103,12 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
     },
     async policy(): Promise<ConsentPolicy> {
-      return { demandedFor: approvals.demandedFor, acts: APPROVABLE_ACTIONS, persons: persons() };
+      return { demandedFor: approvals.demandedFor, acts: APPROVABLE_ACTIONS, persons: countApprovers() };
     },
     /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
     async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
       await awaitReadModels(deps); // Include changes that another gateway has just recorded.
-      const counts = persons();
+      const counts = countApprovers();
       const fewest = Math.min(
         ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),
       );
@@ -128,7 +128,7 @@ function rowOf(
   { facts, status, askedAt, reason, decision }: KnownApproval,
   nowMs: number,
 ): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
-  const isOver = nowMs >= facts.until && (status === 'asked' || status === 'approved');
+  const isExpired = nowMs >= facts.until && (status === 'asked' || status === 'approved');
   return {
     id: facts.approvalId,
     act: facts.act,
@@ -137,7 +137,7 @@ function rowOf(
     askedAtMs: askedAt,
     reason,
     untilMs: facts.until,
-    state: isOver ? 'ended' : status === 'asked' ? 'waiting' : status,
+    state: isExpired ? 'ended' : status === 'asked' ? 'waiting' : status,
     decision,
   };
 }

@@ -10,7 +10,7 @@ import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 
-interface SecondPerson {
+interface ApproverCredentials {
   readonly name: string;
   readonly password: string;
   /** Authenticator app code, if the operator uses 2FA. */
@@ -21,7 +21,7 @@ interface SecondPerson {
 export async function approvedReason(
   ctx: AdminContext,
   act: ChosenAct,
-  { second, reason }: { readonly second?: SecondPerson | undefined; readonly reason: string },
+  { second, reason }: { readonly second?: ApproverCredentials | undefined; readonly reason: string },
 ): Promise<string> {
   const { demandedFor } = await ctx.services.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;

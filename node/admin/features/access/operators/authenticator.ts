@@ -22,7 +22,7 @@ import { openSecret, openTicket } from './sealed-values.ts';
 import { type Account, digestOf } from './sessions.ts';
 import { attempt, isWritable, type SignInDeps, selfActor, withTimeout } from './sign-in-deps.ts';
 
-const USED_KEPT = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
+const USED_PROOFS_MAX = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
 
 export interface Credentials {
   /** Optional when signing in with only a passkey. */
@@ -67,10 +67,13 @@ export class Authenticator {
   }
 
   /** Checks all factors that the operator needs. */
-  async whole(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
-    if (shown.password === undefined) return this.#passkeyAlone(shown, address);
-    const first = await this.password(shown.name ?? '', shown.password, address);
-    return first.kind === 'proven' ? this.secondStep(first, shown, address) : first;
+  async authenticate(
+    credentials: Credentials,
+    address: string,
+  ): Promise<Authenticated | AuthenticationFailure> {
+    if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
+    const first = await this.password(credentials.name ?? '', credentials.password, address);
+    return first.kind === 'proven' ? this.secondStep(first, credentials, address) : first;
   }
 
   async password(
@@ -82,15 +85,15 @@ export class Authenticator {
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
     // locked.
-    const locked = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
-    const waitMs = this.#passwords.attempt(locked, address, nowMs());
+    const lockoutKey = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
+    const waitMs = this.#passwords.attempt(lockoutKey, address, nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
     await waitForCluster(this.#deps);
     const found = await this.#operators.credential(name);
     const account = found?.enabled === true ? found : null;
-    const isRight = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
-    if (!account || !isRight) return this.#wrong('wrong', address);
-    this.#passwords.succeeded(locked, address);
+    const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
+    if (!account || !isCorrect) return this.#wrong('wrong', address);
+    this.#passwords.succeeded(lockoutKey, address);
     if (isBreakGlass) return { kind: 'proven', account, method: 'break-glass' };
     if (models.signIn.subjectOf(name) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'password' };
@@ -102,14 +105,18 @@ export class Authenticator {
     address: string,
   ): Promise<Authenticated | AuthenticationFailure> {
     const { id } = first.account;
-    const has = this.#deps.models.signIn.credentialsOf(id);
-    if (first.method === 'break-glass' || !hasFactor(has)) return first;
+    const factors = this.#deps.models.signIn.credentialsOf(id);
+    if (first.method === 'break-glass' || !hasFactor(factors)) return first;
     if (passkey !== undefined) {
       if (await this.#hasSigned(id, passkey)) return { ...first, method: 'passkey' };
       return this.#wrong('wrong-second-step', address, id);
     }
     if (code === undefined) {
-      return { kind: 'second-step', app: has.app !== null, passkeys: has.passkeys.map((item) => item.id) };
+      return {
+        kind: 'second-step',
+        app: factors.app !== null,
+        passkeys: factors.passkeys.map((item) => item.id),
+      };
     }
     if (!(await isWritable(this.#deps))) return { kind: 'no-codes-now' };
     const waitMs = this.#codes.attempt(id, address, this.#deps.nowMs());
@@ -130,14 +137,17 @@ export class Authenticator {
    * writable. In that case the app code is marked as used on this gateway only, which is too weak for a new session but
    * sufficient alongside an open one. Recovery codes are not accepted this way, because they would stay valid forever.
    */
-  async besideSession(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
-    if (shown.password === undefined) return this.#passkeyAlone(shown, address);
-    const first = await this.password(shown.name ?? '', shown.password, address);
+  async reauthenticate(
+    credentials: Credentials,
+    address: string,
+  ): Promise<Authenticated | AuthenticationFailure> {
+    if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
+    const first = await this.password(credentials.name ?? '', credentials.password, address);
     if (first.kind !== 'proven') return first;
-    const second = await this.secondStep(first, shown, address);
+    const second = await this.secondStep(first, credentials, address);
     const { id } = first.account;
     const { app } = this.#deps.models.signIn.credentialsOf(id);
-    const { code = '' } = shown;
+    const { code = '' } = credentials;
     if (second.kind !== 'no-codes-now' || app === null || !isTotpShaped(code)) return second;
     const at = this.#deps.nowMs();
     const waitMs = this.#codes.attempt(id, address, at);
@@ -151,7 +161,7 @@ export class Authenticator {
 
   #isFirstUse(proof: string): boolean {
     if (this.#used.includes(proof)) return false;
-    this.#used = [...this.#used, proof].slice(-USED_KEPT);
+    this.#used = [...this.#used, proof].slice(-USED_PROOFS_MAX);
     return true;
   }
 
@@ -163,7 +173,7 @@ export class Authenticator {
     const { signIn } = this.#deps.models;
     const claim = passkey && claimOfPasskey(passkey.told); // legacy name
     const id = claim?.isVerified
-      ? signIn.findOperator((has) => has.passkeys.some((p) => p.id === claim.id))
+      ? signIn.findOperator((factors) => factors.passkeys.some((p) => p.id === claim.id))
       : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
     if (!passkey || !account?.enabled || !(await this.#hasSigned(account.id, passkey))) {
@@ -192,14 +202,14 @@ export class Authenticator {
     { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name
   ): Promise<boolean> {
     const deps = this.#deps;
-    const has = deps.models.signIn.credentialsOf(operator);
+    const factors = deps.models.signIn.credentialsOf(operator);
     const claimed = claimOfPasskey(response)?.id;
-    const known = has.passkeys.find(({ id }) => id === claimed);
+    const known = factors.passkeys.find(({ id }) => id === claimed);
     if (!known || (await openTicket(deps, 'challenge', challenge)) === null) return false;
     if (!signingPasskey(response, [{ ...known, atMs: known.at }], challenge, relyingPartyOf(known.origin)))
       return false;
     const digest = digestOf(challenge);
-    if (has.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
+    if (factors.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
     if (!(await isWritable(deps))) return true;
     const command = { type: 'UsePasskey', id: known.id, challenge: digest, at: deps.nowMs() } as const;
     return (await withTimeout(this.#use(operator, command))) !== false;

@@ -50,9 +50,12 @@ export async function operatorFor(
   let id = boundTo(deps, identity);
   if (provider.rolesClaim !== '') {
     const values = valuesOf(claims, provider.rolesClaim);
-    const given = provider.roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
-    const chosen = { roles: given.filter(isRole), ownRoles: given.filter((role) => !isRole(role)) };
-    if (given.length === 0) return { kind: 'no-role' };
+    const mappedRoles = provider.roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
+    const chosen = {
+      roles: mappedRoles.filter(isRole),
+      ownRoles: mappedRoles.filter((role) => !isRole(role)),
+    };
+    if (mappedRoles.length === 0) return { kind: 'no-role' };
     if (id === null) {
       id = idOf(claims);
       if (id === '' || (await operators.credential(id)) !== null) return { kind: 'not-bound', subject };
@@ -62,8 +65,9 @@ export async function operatorFor(
       await bind(deps, id, identity, by());
     }
     const known = await operators.credential(id);
-    const had = new Set([...(known?.roles ?? []), ...(known?.ownRoles ?? [])]);
-    const isSame = given.every((role) => had.has(role)) && had.size === new Set(given).size;
+    const currentRoles = new Set([...(known?.roles ?? []), ...(known?.ownRoles ?? [])]);
+    const isSame =
+      mappedRoles.every((role) => currentRoles.has(role)) && currentRoles.size === new Set(mappedRoles).size;
     if (known?.enabled && !isSame) await operators.setRoles({ id, ...chosen }, by());
   }
   const account = id === null ? null : await operators.credential(id);

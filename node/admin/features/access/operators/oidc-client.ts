@@ -34,10 +34,10 @@ export interface Person {
 export const isLoopback = ({ hostname }: URL): boolean =>
   /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
 
-const through =
+const fetchVia =
   ({ fetch }: SignInDeps, { trust }: Provider): CustomFetch =>
   async (url, { method, headers, body }) => {
-    const end = await fetch.exchange({
+    const result = await fetch.exchange({
       ...LIMITS,
       url,
       headers,
@@ -46,14 +46,14 @@ const through =
       body: body ? Buffer.from(String(body)) : undefined,
       trust: trust || undefined,
     });
-    if (end.kind === 'refused')
-      throw new Error(`${end.detail}; a private address requires fetch.allowPrivate`);
-    if (end.kind === 'failed' && isUnknownCa(end.code))
-      throw new Error(`${end.detail}; if your own CA issued the certificate, specify that CA (--trust)`);
-    if (end.kind !== 'ok') throw new Error(`${end.kind}: ${end.detail}`);
-    const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((item) => [name, item]));
-    return new Response(end.bytes.length > 0 ? Buffer.from(end.bytes) : null, {
-      status: end.status,
+    if (result.kind === 'refused')
+      throw new Error(`${result.detail}; a private address requires fetch.allowPrivate`);
+    if (result.kind === 'failed' && isUnknownCa(result.code))
+      throw new Error(`${result.detail}; if your own CA issued the certificate, specify that CA (--trust)`);
+    if (result.kind !== 'ok') throw new Error(`${result.kind}: ${result.detail}`);
+    const fields = Object.entries(result.headers).flatMap(([name, all]) => all.map((item) => [name, item]));
+    return new Response(result.bytes.length > 0 ? Buffer.from(result.bytes) : null, {
+      status: result.status,
       headers: fields as [string, string][],
     });
   };
@@ -73,7 +73,7 @@ export async function discover(deps: SignInDeps, provider: Provider): Promise<Co
       return (isBasic ? oidc.ClientSecretBasic : oidc.ClientSecretPost)(secret)(server, ...rest);
     },
     {
-      [oidc.customFetch]: through(deps, provider),
+      [oidc.customFetch]: fetchVia(deps, provider),
       execute: [oidc.enableNonRepudiationChecks, ...(isLoopback(issuer) ? [oidc.allowInsecureRequests] : [])],
     },
   );
@@ -89,7 +89,7 @@ export async function authorizationUrl(
   configuration: Configuration,
   { scopes }: Provider,
   page: string,
-  again: boolean,
+  reauthenticate: boolean,
 ): Promise<{ url: string; checks: Checks }> {
   const oidc = await import('openid-client');
   const [state, nonce, verifier] = [oidc.randomState(), oidc.randomNonce(), oidc.randomPKCECodeVerifier()];
@@ -100,7 +100,7 @@ export async function authorizationUrl(
     code_challenge_method: 'S256',
     state,
     nonce,
-    ...(again && { prompt: 'login', max_age: '0' }), // Core §3.1.2.1: with max_age, the token must contain auth_time.
+    ...(reauthenticate && { prompt: 'login', max_age: '0' }), // Core §3.1.2.1: with max_age, the token must contain auth_time.
   });
   return { url: url.href, checks: { page, state, nonce, verifier } };
 }
@@ -113,9 +113,9 @@ export async function personOf(
   { page, state, nonce, verifier }: Checks,
 ): Promise<Person> {
   const oidc = await import('openid-client');
-  const back = new URL(page + RETURN_PATH);
-  back.search = query;
-  const tokens = await oidc.authorizationCodeGrant(configuration, back, {
+  const callbackUrl = new URL(page + RETURN_PATH);
+  callbackUrl.search = query;
+  const tokens = await oidc.authorizationCodeGrant(configuration, callbackUrl, {
     pkceCodeVerifier: verifier,
     expectedState: state,
     expectedNonce: nonce,
@@ -124,12 +124,12 @@ export async function personOf(
   const token = tokens.claims();
   if (!token) throw new Error('no ID token');
   // Core §5.4: in this flow, a provider may return scope claims only from the UserInfo endpoint.
-  const asksMore = rolesClaim !== '' && valuesOf(token, rolesClaim).length === 0;
-  const more =
-    asksMore && configuration.serverMetadata().userinfo_endpoint
+  const needsUserInfo = rolesClaim !== '' && valuesOf(token, rolesClaim).length === 0;
+  const userInfo =
+    needsUserInfo && configuration.serverMetadata().userinfo_endpoint
       ? await oidc.fetchUserInfo(configuration, tokens.access_token, token.sub)
       : {};
-  return { subject: token.sub, provenAtMs: (token.auth_time ?? 0) * 1000, claims: { ...token, ...more } };
+  return { subject: token.sub, provenAtMs: (token.auth_time ?? 0) * 1000, claims: { ...token, ...userInfo } };
 }
 
 /** The string values of a claim. Dotted names such as Keycloak's `realm_access.roles` select nested claims. */
@@ -141,11 +141,11 @@ export function valuesOf(claims: Person['claims'], name: string): string[] {
 }
 
 export function problemOf(error: unknown): string {
-  const words: string[] = [];
+  const messages: string[] = [];
   for (let at = error; at instanceof Error; at = at.cause) {
-    words.push('error' in at ? `${at.message} (${String(at.error)})` : at.message);
+    messages.push('error' in at ? `${at.message} (${String(at.error)})` : at.message);
   }
-  return words
+  return messages
     .join(': ')
     .replace(/\p{Cc}/gu, ' ')
     .slice(0, PROBLEM_CHARS_MAX);

@@ -13,8 +13,8 @@ import type { Account } from './sessions.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
 /** Anyone can start a sign-in, so discovery is cached to stop them flooding the provider through the gateway. */
-const DISCOVERY_KEPT_MS = 5 * 60_000;
-const FAILURE_KEPT_MS = 5_000;
+const DISCOVERY_TTL_MS = 5 * 60_000;
+const FAILURE_TTL_MS = 5_000;
 
 /** Unauthenticated callers get no details; `web` logs the reason. */
 const FAILED = { kind: 'failed' } as const;
@@ -43,8 +43,8 @@ export interface OidcSignIn {
 }
 
 export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcSignIn {
-  const guard = createLockout();
-  const configurationOf = keptDiscovery(deps);
+  const lockout = createLockout();
+  const configurationOf = cachedDiscovery(deps);
   const failed = (error: unknown): typeof FAILED => {
     deps.log.warn({ problem: problemOf(error) }, 'sign-in at the identity provider failed');
     return FAILED;
@@ -67,7 +67,7 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
       }
     },
     async finish({ ticket, query }, address) {
-      const waitMs = guard.attempt(networkOf(address), address, deps.nowMs());
+      const waitMs = lockout.attempt(networkOf(address), address, deps.nowMs());
       if (waitMs > 0) return { kind: 'wait', waitMs };
       try {
         const { provider } = deps.models.signIn.settings;
@@ -75,7 +75,7 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
         if (!provider || started?.issuer !== provider.issuer)
           throw new Error('the sign-in was not started here, or has expired');
         const person = await personOf(await configurationOf(provider), provider, query, started);
-        guard.succeeded(networkOf(address), address);
+        lockout.succeeded(networkOf(address), address);
         const found = await operatorFor(deps, operators, provider, person);
         if (found.kind === 'found')
           return { ...found, provenAtMs: person.provenAtMs, confirms: started.confirms };
@@ -88,15 +88,15 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
   };
 }
 
-function keptDiscovery(deps: SignInDeps): (provider: Provider) => Promise<Configuration> {
-  let kept: { provider: Provider; untilMs: number; found: Promise<Configuration> } | null = null;
+function cachedDiscovery(deps: SignInDeps): (provider: Provider) => Promise<Configuration> {
+  let cached: { provider: Provider; untilMs: number; found: Promise<Configuration> } | null = null;
   return (provider) => {
-    if (kept?.provider === provider && deps.nowMs() < kept.untilMs) return kept.found;
-    const next = { provider, untilMs: deps.nowMs() + DISCOVERY_KEPT_MS, found: discover(deps, provider) };
+    if (cached?.provider === provider && deps.nowMs() < cached.untilMs) return cached.found;
+    const next = { provider, untilMs: deps.nowMs() + DISCOVERY_TTL_MS, found: discover(deps, provider) };
     next.found.catch(() => {
-      next.untilMs = deps.nowMs() + FAILURE_KEPT_MS;
+      next.untilMs = deps.nowMs() + FAILURE_TTL_MS;
     });
-    kept = next;
+    cached = next;
     return next.found;
   };
 }

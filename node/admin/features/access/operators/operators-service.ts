@@ -64,7 +64,7 @@ export function operatorsService(deps: ServiceDeps) {
     async create(
       {
         id,
-        ...given
+        ...fields
       }: {
         id: string;
         name: string;
@@ -76,9 +76,9 @@ export function operatorsService(deps: ServiceDeps) {
       },
       by: Actor,
     ) {
-      checkKnown(given.ownRoles);
-      if (given.organisation !== undefined) knownOrganisation(deps.models, given.organisation);
-      const command = { type: 'AddOperator' as const, operatorId: id, ...given, at: by.atMs };
+      checkKnown(fields.ownRoles);
+      if (fields.organisation !== undefined) knownOrganisation(deps.models, fields.organisation);
+      const command = { type: 'AddOperator' as const, operatorId: id, ...fields, at: by.atMs };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setScope({ id, organisation }: { id: string; organisation: string | null }, by: Actor) {
@@ -105,10 +105,10 @@ export function operatorsService(deps: ServiceDeps) {
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setPassword(
-      { id, ...given }: { id: string; passwordHash: string; mustChange: boolean },
+      { id, ...fields }: { id: string; passwordHash: string; mustChange: boolean },
       by: Actor,
     ) {
-      const command = { type: 'ChangePassword' as const, ...given, at: by.atMs };
+      const command = { type: 'ChangePassword' as const, ...fields, at: by.atMs };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setEnabled({ id, enabled }: { id: string; enabled: boolean }, by: Actor) {

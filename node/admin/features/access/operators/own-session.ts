@@ -13,7 +13,7 @@ declare module '#node/admin/server/api/context.ts' {
 
 export function ownSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
   const id = caller?.session?.id ?? '';
-  const session = sessionOf(signIn.parts, id);
+  const session = sessionOf(signIn.deps, id);
   if (session === null) throw new AdminRefusal('not-allowed', 'This requires signing in to the admin UI.');
   return { ...session, id };
 }

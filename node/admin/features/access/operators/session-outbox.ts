@@ -36,23 +36,23 @@ export interface SessionOutbox {
 }
 
 /** Persists the events across restarts. */
-interface Shelf {
+interface OutboxStore {
   read(): string | null;
   write(text: string): void;
 }
 
-export function outboxFile(layout: Layout): Shelf {
+export function outboxFile(layout: Layout): OutboxStore {
   const path = join(layout.web, 'sessions.json');
   return { read: () => readTextIfExists(path), write: (text) => writeDurable(path, text) };
 }
 
-export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
-  let facts = shelved(deps, shelf);
+export function sessionOutbox(deps: SignInDeps, store: OutboxStore): SessionOutbox {
+  let facts = loadFacts(deps, store);
   let sending: Promise<void> | null = null;
-  const keep = (next: SessionFact[]): void => {
+  const save = (next: SessionFact[]): void => {
     facts = next;
     try {
-      shelf.write(JSON.stringify(facts));
+      store.write(JSON.stringify(facts));
     } catch (error) {
       // Not fatal: operators may be signing in to fix a full disk.
       deps.log.error({ error: (error as Error).message }, 'sessions are kept in memory only');
@@ -62,7 +62,7 @@ export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
     if (!deps.models.signIn.takesSessions || !(await deps.ledger.status()).writable) return;
     for (let fact = facts[0]; fact !== undefined; fact = facts[0]) {
       await attempt(deps, sessionDecider, sessionStream(fact.id), fact.event, fact.by);
-      keep(facts.filter((item) => item !== fact));
+      save(facts.filter((item) => item !== fact));
     }
   }
   function send(): Promise<void> {
@@ -81,20 +81,20 @@ export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
     async add(fact) {
       const isOutdated = ({ id, event }: SessionFact): boolean =>
         (id === fact.id && event.type === 'OperatorSessionUsed') ||
-        (facts.length >= FACTS_MAX && fact.event.at - event.at > SESSION_ABSOLUTE_MS && !alarms(event));
-      keep([...facts.filter((item) => !isOutdated(item)), fact]);
+        (facts.length >= FACTS_MAX && fact.event.at - event.at > SESSION_ABSOLUTE_MS && !raisesAlert(event));
+      save([...facts.filter((item) => !isOutdated(item)), fact]);
       await withTimeout(send());
     },
     stop: () => clearInterval(timer),
   };
 }
 
-const alarms = (event: SessionEvent): boolean =>
+const raisesAlert = (event: SessionEvent): boolean =>
   event.type === 'OperatorSignedIn' && event.method === 'break-glass';
 
-function shelved({ log }: SignInDeps, shelf: Shelf): SessionFact[] {
+function loadFacts({ log }: SignInDeps, store: OutboxStore): SessionFact[] {
   try {
-    return [...(JSON.parse(shelf.read() ?? '[]') as SessionFact[])];
+    return [...(JSON.parse(store.read() ?? '[]') as SessionFact[])];
   } catch (error) {
     log.error({ error: (error as Error).message }, 'cannot read pending session changes');
     return [];

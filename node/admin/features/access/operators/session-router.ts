@@ -30,7 +30,8 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
   ctx.setToken(token);
 }
 
-const unfit = (message: string): TRPCError => new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+const unprocessable = (message: string): TRPCError =>
+  new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
 
 export const sessionRouter = router({
   current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
@@ -43,7 +44,7 @@ export const sessionRouter = router({
         organisation: ctx.caller.organisation,
         mustChange: ctx.caller.mustChange,
         mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
-        method: sessionOf(ctx.signIn.parts, ctx.caller.session?.id ?? '')?.method ?? null,
+        method: sessionOf(ctx.signIn.deps, ctx.caller.session?.id ?? '')?.method ?? null,
         isRecent: ctx.caller.session?.isRecent ?? false,
         allowed: [...ctx.caller.procedures],
         mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
@@ -54,7 +55,7 @@ export const sessionRouter = router({
   /** The sign-in methods offered besides the password. */
   ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => {
-      const { signIn } = ctx.signIn.parts.models;
+      const { signIn } = ctx.signIn.deps.models;
       const passkeys = signIn.findOperator((has) => has.passkeys.length > 0) !== null;
       return { provider: signIn.settings.provider?.name ?? null, passkeys };
     },
@@ -62,7 +63,7 @@ export const sessionRouter = router({
 
   /** A challenge for a passkey to sign. */
   challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
-    sealTicket(ctx.signIn.parts, 'challenge', {}),
+    sealTicket(ctx.signIn.deps, 'challenge', {}),
   ),
 
   /** The result `wrong` reveals neither whether the account exists nor what was incorrect. */
@@ -70,12 +71,9 @@ export const sessionRouter = router({
     .input(proof.extend({ name: name.optional() }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
-      const result = await signIn.proofs.whole(input, address);
+      const result = await signIn.proofs.authenticate(input, address);
       if (result.kind !== 'proven') return result;
-      await replaceToken(
-        ctx,
-        await signIn.open(result.account, result.method, address, signIn.parts.nowMs()),
-      );
+      await replaceToken(ctx, await signIn.open(result.account, result.method, address, signIn.deps.nowMs()));
       return { kind: 'signed-in', name: result.account.id } as const;
     }),
 
@@ -84,7 +82,7 @@ export const sessionRouter = router({
     .input(proof)
     .mutation(async ({ ctx, input }) => {
       const { id, operator } = ownSession(ctx);
-      const result = await ctx.signIn.proofs.besideSession({ ...input, name: operator }, ctx.address);
+      const result = await ctx.signIn.proofs.reauthenticate({ ...input, name: operator }, ctx.address);
       if (result.kind !== 'proven') return result;
       await ctx.signIn.confirm(id, operator, result.method);
       return { kind: 'confirmed' } as const;
@@ -109,7 +107,7 @@ export const sessionRouter = router({
         return { kind: 'signed-in' } as const;
       }
       const isSame = caller?.session?.id === confirms && caller.name === account.id;
-      if (!isSame || signIn.parts.nowMs() - provenAtMs > RECENT_MS) return { kind: 'not-confirmed' } as const;
+      if (!isSame || signIn.deps.nowMs() - provenAtMs > RECENT_MS) return { kind: 'not-confirmed' } as const;
       await signIn.confirm(confirms, account.id, 'provider');
       return { kind: 'confirmed' } as const;
     }),
@@ -121,7 +119,7 @@ export const sessionRouter = router({
   list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
       const own = ownSession(ctx);
-      const all = await openSessions(ctx.signIn.parts, ctx.signIn.operators);
+      const all = await openSessions(ctx.signIn.deps, ctx.signIn.operators);
       return all
         .filter((row) => row.operator === own.operator)
         .map((row) => ({ ...row, isThis: row.id === own.id }));
@@ -132,10 +130,10 @@ export const sessionRouter = router({
   end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ id: z.string().max(64) }))
     .mutation(({ ctx, input: { id } }) => {
-      if (sessionOf(ctx.signIn.parts, id)?.operator !== ownSession(ctx).operator) {
+      if (sessionOf(ctx.signIn.deps, id)?.operator !== ownSession(ctx).operator) {
         throw new AdminRefusal('unknown', 'You have no such session.');
       }
-      return endSession(ctx.signIn.parts, id, actorOf(ctx, ''));
+      return endSession(ctx.signIn.deps, id, actorOf(ctx, ''));
     }),
 
   changePassword: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
@@ -144,15 +142,16 @@ export const sessionRouter = router({
       const { signIn, address } = ctx;
       const by = actorOf(ctx, '');
       const self = ctx.caller!.name;
-      const session = sessionOf(signIn.parts, ctx.caller?.session?.id ?? '');
+      const session = sessionOf(signIn.deps, ctx.caller?.session?.id ?? '');
       // Check the actor, because another kind of caller may have the same name as an operator.
       const proven =
         by.actor === `operator/${self}` ? await signIn.proofs.password(self, input.current, address) : null;
-      if (proven?.kind !== 'proven') throw unfit('the current password is incorrect');
-      if (proven.method === 'break-glass') throw unfit("the gateway generates this account's password");
+      if (proven?.kind !== 'proven') throw unprocessable('the current password is incorrect');
+      if (proven.method === 'break-glass')
+        throw unprocessable("the gateway generates this account's password");
       // Whoever set or saw the current password would still know it. Normalised as for hashing (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
-        throw unfit('the new password must differ from the current one');
+        throw unprocessable('the new password must differ from the current one');
       }
       if (await isGuessable(input.next, [self, proven.account.name, 'sealgate'], GUESSES_MIN)) {
         throw new AdminRefusal(

@@ -63,13 +63,13 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
     },
     /** Runs discovery first. If `secret` is omitted and the issuer is unchanged, the existing secret is kept. */
     async setProvider(
-      { secret: given, ...settings }: ProviderSettings & { secret?: string | undefined },
+      { secret: newSecret, ...settings }: ProviderSettings & { secret?: string | undefined },
       by: Actor,
     ) {
       const before = signIn.settings.provider;
       // Never send one provider's secret to another.
-      const kept = before?.issuer === settings.issuer ? before.secret : null;
-      const secret = given === undefined ? kept : await sealSecret(deps, given);
+      const existingSecret = before?.issuer === settings.issuer ? before.secret : null;
+      const secret = newSecret === undefined ? existingSecret : await sealSecret(deps, newSecret);
       if (secret === null)
         throw new AdminRefusal('not-allowed', 'Enter the client secret for this provider.');
       const provider = { ...settings, secret };

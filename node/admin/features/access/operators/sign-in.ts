@@ -43,13 +43,13 @@ interface CommandCode {
 }
 
 export class SignIn {
-  readonly parts: SessionDeps;
+  readonly deps: SessionDeps;
   readonly operators: OperatorsService;
   readonly proofs: Authenticator;
   readonly provider: OidcSignIn;
   readonly sessions = {
     count: (): number =>
-      knownSessions(this.parts).filter(([, session]) => isRunning(session, this.parts.nowMs())).length,
+      knownSessions(this.deps).filter(([, session]) => isRunning(session, this.deps.nowMs())).length,
   };
   readonly #access: AccessRules;
   /** A code is valid only once, but a command makes several requests. */
@@ -57,7 +57,7 @@ export class SignIn {
 
   constructor(deps: SessionDeps, operators: OperatorsService, access: AccessRules) {
     this.#access = access;
-    this.parts = deps;
+    this.deps = deps;
     this.operators = operators;
     this.proofs = new Authenticator(deps, operators);
     this.provider = oidcSignIn(deps, operators);
@@ -69,7 +69,7 @@ export class SignIn {
 
   /** Returns the token for the session cookie. */
   async open(account: Account, method: SignInMethod, address: string, provenAtMs: number): Promise<string> {
-    const { parts: deps } = this;
+    const { deps } = this;
     const token = randomBytes(TOKEN_BYTES).toString('base64url');
     const [operator, at] = [account.id, deps.nowMs()];
     const { generation } = deps.models.signIn.credentialsOf(operator);
@@ -83,20 +83,20 @@ export class SignIn {
 
   /** Records that the session's operator has re-authenticated. */
   async confirm(id: string, operator: string, method: SignInMethod): Promise<void> {
-    const by = selfActor(operator, this.parts.nowMs());
-    await this.parts.outbox.add({ id, event: { type: 'OperatorConfirmed', method, at: by.atMs }, by });
+    const by = selfActor(operator, this.deps.nowMs());
+    await this.deps.outbox.add({ id, event: { type: 'OperatorConfirmed', method, at: by.atMs }, by });
   }
 
   async signOut(token: string): Promise<void> {
     const id = digestOf(token);
-    const session = sessionOf(this.parts, id);
+    const session = sessionOf(this.deps, id);
     if (session?.isEnded === false)
-      await endSession(this.parts, id, selfActor(session.operator, this.parts.nowMs()));
+      await endSession(this.deps, id, selfActor(session.operator, this.deps.nowMs()));
   }
 
   /** Returns the caller with their current roles, or null if the session has ended. `active` is false for background polling. */
   async callerOf(token: string, active: boolean): Promise<Caller | null> {
-    const { parts: deps } = this;
+    const { deps } = this;
     const id = digestOf(token);
     if (sessionOf(deps, id) === null) await waitForCluster(deps); // Another gateway may have just opened it.
     const account = await this.operators.credential(sessionOf(deps, id)?.operator ?? '');
@@ -114,21 +114,21 @@ export class SignIn {
   }
 
   /** Authenticates an operator named on the command line, for one request. Failures return null and count towards lockout. */
-  async callerBy(name: string, password: string, given: CommandCode | null): Promise<Caller | null> {
+  async callerBy(name: string, password: string, commandCode: CommandCode | null): Promise<Caller | null> {
     const address = 'command line';
     const first = await this.proofs.password(name, password, address);
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
     if (first.kind !== 'proven' || first.method !== 'password') return null;
-    const has = this.parts.models.signIn.credentialsOf(name);
-    if (hasFactor(has)) {
-      if (given === null) return null;
-      const nowMs = this.parts.nowMs();
+    const factors = this.deps.models.signIn.credentialsOf(name);
+    if (hasFactor(factors)) {
+      if (commandCode === null) return null;
+      const nowMs = this.deps.nowMs();
       for (const [old, { usedMs }] of this.#runs)
         if (nowMs - usedMs > SESSION_IDLE_MS) this.#runs.delete(old);
-      const key = digestOf(JSON.stringify([name, has.generation, given]));
+      const key = digestOf(JSON.stringify([name, factors.generation, commandCode]));
       const isProven =
         this.#runs.get(key)?.isProven ??
-        this.proofs.secondStep(first, given, address).then(({ kind }) => kind === 'proven');
+        this.proofs.secondStep(first, commandCode, address).then(({ kind }) => kind === 'proven');
       this.#runs.set(key, { isProven, usedMs: nowMs });
       if (!(await isProven)) return null;
     }
@@ -136,8 +136,8 @@ export class SignIn {
   }
 
   /** Authenticates an approver within another operator's request. Returns null on failure. */
-  async secondPerson(shown: Credentials, address: string): Promise<Caller | null> {
-    const result = await this.proofs.besideSession(shown, address);
+  async secondPerson(credentials: Credentials, address: string): Promise<Caller | null> {
+    const result = await this.proofs.reauthenticate(credentials, address);
     const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
     return isPerson ? this.#caller(result.account, result.method) : null;
   }
@@ -146,7 +146,7 @@ export class SignIn {
     // The identity provider handles its own 2FA, and the break-glass account exists for when 2FA fails.
     if (method === 'provider' || method === 'break-glass')
       return { ...callerFrom(account, this.#access), mustChange: false };
-    const { signIn } = this.parts.models;
+    const { signIn } = this.deps.models;
     const mustSetUpFactor =
       signIn.settings.policy.secondFactor && !hasFactor(signIn.credentialsOf(account.id));
     return { ...callerFrom(account, this.#access), mustSetUpFactor };

@@ -27,7 +27,7 @@ export const pageOrigin = z
   .max(300)
   .transform((url) => new URL(url).origin);
 
-function changing(ctx: AdminContext) {
+function beginFactorChange(ctx: AdminContext) {
   const { id, operator, method } = ownSession(ctx);
   if (!isOwnAccount(method))
     throw new AdminRefusal(
@@ -37,11 +37,11 @@ function changing(ctx: AdminContext) {
   // Otherwise whoever issued the initial password could register a passkey of their own.
   if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set your own password first.');
   if (!ctx.caller?.session?.isRecent) throw needsConfirmation();
-  const { parts: deps } = ctx.signIn;
+  const { deps } = ctx.signIn;
   const perform = (command: CredentialsCommand) =>
     record(deps, credentialsDecider, credentialsStream(operator), command, actorOf(ctx, ''));
   return {
-    parts: deps,
+    deps,
     operator,
     keeps: id,
     at: deps.nowMs(),
@@ -55,11 +55,11 @@ function changing(ctx: AdminContext) {
   };
 }
 
-const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'The setup has timed out. Start again.');
+const setupExpired = (): AdminRefusal => new AdminRefusal('expired', 'The setup has timed out. Start again.');
 
 export const twoFactorProcedures = {
   factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    ({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator),
+    ({ ctx }) => factorsOf(ctx.signIn.deps.models.signIn, ownSession(ctx).operator),
   ),
 
   /** Has no effect until `addApp` verifies a code. `host` is this gateway's label in the app. */
@@ -70,7 +70,7 @@ export const twoFactorProcedures = {
   })
     .input(z.strictObject({ host: line(253) }))
     .mutation(async ({ ctx, input }) => {
-      const { parts: deps, operator } = changing(ctx);
+      const { deps, operator } = beginFactorChange(ctx);
       const secret = newTotpSecret();
       const picture = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
       return { secret, picture, ticket: await sealTicket(deps, 'app', { operator, secret }) };
@@ -83,9 +83,9 @@ export const twoFactorProcedures = {
   })
     .input(z.strictObject({ ticket, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
-      const { parts: deps, operator, keeps, at, withCodes } = changing(ctx);
+      const { deps, operator, keeps, at, withCodes } = beginFactorChange(ctx);
       const started = await openTicket(deps, 'app', input.ticket);
-      if (started?.operator !== operator) throw tooLate();
+      if (started?.operator !== operator) throw setupExpired();
       const step = totpStepOf(started.secret, input.code, 0, at);
       if (step === null) {
         throw new AdminRefusal(
@@ -105,19 +105,20 @@ export const twoFactorProcedures = {
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
       const { challenge, told: response, name, page } = input; // legacy name
-      const { parts: deps, keeps, at, withCodes } = changing(ctx);
-      if ((await openTicket(deps, 'challenge', challenge)) === null) throw tooLate();
-      const made = newPasskey(response, challenge, relyingPartyOf(page), at);
-      if (made === null || made.id === 'app' || made.id === 'all') {
+      const { deps, keeps, at, withCodes } = beginFactorChange(ctx);
+      if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpired();
+      const created = newPasskey(response, challenge, relyingPartyOf(page), at);
+      if (created === null || created.id === 'app' || created.id === 'all') {
         throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
       }
       // Web Authentication §7.1: reject a credential ID that is already registered.
       if (
-        deps.models.signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null
+        deps.models.signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === created.id)) !==
+        null
       ) {
         throw new AdminRefusal('already-known', 'This passkey is already registered.');
       }
-      const passkey = { id: made.id, publicKey: made.publicKey, name, origin: page };
+      const passkey = { id: created.id, publicKey: created.publicKey, name, origin: page };
       return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
     }),
 
@@ -126,14 +127,14 @@ export const twoFactorProcedures = {
     scope: 'organisation',
     discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
   }).mutation(({ ctx }) => {
-    const { at, withCodes } = changing(ctx);
+    const { at, withCodes } = beginFactorChange(ctx);
     return withCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
   }),
 
   removeFactor: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ factor: factorName }))
     .mutation(async ({ ctx, input }) => {
-      const { keeps, at, perform } = changing(ctx);
+      const { keeps, at, perform } = beginFactorChange(ctx);
       await perform({ type: 'RemoveFactor', factor: input.factor, keeps, at });
     }),
 };

@@ -7,7 +7,7 @@ import type { CertificatesService } from '#node/admin/features/pki/certificates/
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
-import { whole } from './scoped-users.ts';
+import { unpaged } from './scoped-users.ts';
 
 type ScopedCertificates = Pick<
   CertificatesService,
@@ -15,31 +15,31 @@ type ScopedCertificates = Pick<
 >;
 
 export function scopedCertificates(certificates: CertificatesService, scope: Scope): ScopedCertificates {
-  const isTheirs = ({ kind, addresses }: CertificateRow): boolean =>
+  const isInScope = ({ kind, addresses }: CertificateRow): boolean =>
     kind === 'own' && addresses.length > 0 && addresses.every(scope.has);
   const get: CertificatesService['get'] = async (id) => {
     const found = await certificates.get(id);
-    return found && isTheirs(found) ? found : null;
+    return found && isInScope(found) ? found : null;
   };
-  const theirs = async (id: string): Promise<void> => {
+  const requireInScope = async (id: string): Promise<void> => {
     if ((await get(id)) === null) throw notFound('There is no such certificate or key.');
   };
   return {
     get,
     async list(request) {
-      const { rows } = await certificates.list(whole(request));
-      return paginate(rows.filter(isTheirs), { ...request, order: undefined }); // Already sorted.
+      const { rows } = await certificates.list(unpaged(request));
+      return paginate(rows.filter(isInScope), { ...request, order: undefined }); // Already sorted.
     },
     async export(request) {
-      await theirs(request.id);
+      await requireInScope(request.id);
       return certificates.export(request);
     },
     async revoke(request, by) {
-      await theirs(request.id);
+      await requireInScope(request.id);
       await certificates.revoke(request, by);
     },
     async renewKey(request, by) {
-      await theirs(request.id);
+      await requireInScope(request.id);
       await certificates.renewKey(request, by);
     },
     async createKeys(request, by) {

@@ -20,15 +20,15 @@ export const scopedTraceView = (scope: Scope): TraceView => ({
 function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   const { received, decided, sent, acts, holds } = parts;
   const sender = received?.sender ?? null;
-  const isByThem = received?.zone === 'inside' && sender !== null && scope.has(sender);
-  const mayBeTheirs = (address: string): boolean => isByThem || scope.has(address);
-  const seen = decided?.recipients.filter(({ recipient, ruleBook }) =>
-    ruleBook ? ruleBook.organisation === scope.organisation : mayBeTheirs(recipient),
+  const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
+  const isInScope = (address: string): boolean => isSenderInScope || scope.has(address);
+  const visible = decided?.recipients.filter(({ recipient, ruleBook }) =>
+    ruleBook ? ruleBook.organisation === scope.organisation : isInScope(recipient),
   );
   const all = received?.recipients ?? decided?.recipients.map(({ recipient }) => recipient) ?? [];
-  const addresses = new Set(seen?.map(({ recipient }) => recipient) ?? all.filter(mayBeTheirs));
+  const addresses = new Set(visible?.map(({ recipient }) => recipient) ?? all.filter(isInScope));
   if (addresses.size === 0) return null;
-  const copies = new Set(seen?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
+  const copies = new Set(visible?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
   // A bounce names every failed recipient, so it is shown only if all recipients are visible.
   const isWhole = all.every((address) => addresses.has(address));
   return {
@@ -36,7 +36,7 @@ function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
       ...received,
       recipients: received.recipients.filter((address) => addresses.has(address)),
     },
-    decided: decided && { ...decided, recipients: seen ?? [] },
+    decided: decided && { ...decided, recipients: visible ?? [] },
     sent: isWhole ? sent : sent.filter(({ queueId }) => copies.has(queueId)),
     acts: acts?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
@@ -56,7 +56,7 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
     return { ...found, rows: found.rows.filter((row) => row.organisation === organisation) };
   };
   /** Resolves a possibly abbreviated ID among the organisation's messages and returns the full ID. */
-  const theirs = async (input: string): Promise<string> => {
+  const resolveHoldId = async (input: string): Promise<string> => {
     const { rows } = await heldEverywhere({ ...ANY, search: input });
     const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));
     if (!item || another) throw notFound(NOT_HELD);
@@ -69,11 +69,11 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
   return {
     heldEverywhere,
     held: async () => (await queue.held()).filter((row) => row.organisation === organisation),
-    outline: async (input) => queue.outline(await theirs(input)),
+    outline: async (input) => queue.outline(await resolveHoldId(input)),
     act: async (request, by) =>
-      queue.act({ ...request, act: held(request.act), id: await theirs(request.id) }, by),
+      queue.act({ ...request, act: held(request.act), id: await resolveHoldId(request.id) }, by),
     async actOnMany(request, by) {
-      const ids = await Promise.all(request.ids.map(theirs));
+      const ids = await Promise.all(request.ids.map(resolveHoldId));
       return queue.actOnMany({ ...request, act: held(request.act), ids }, by);
     },
   };

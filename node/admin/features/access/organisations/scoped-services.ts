@@ -26,7 +26,7 @@ export interface ServiceView {
 export function scopedServices(
   { services }: Pick<ServiceView, 'services'>,
   { models, ledger, past }: Pick<ServiceDeps, 'models' | 'ledger' | 'past'>,
-  ask: QueryGateways,
+  queryGateways: QueryGateways,
 ): (organisation: string) => ServiceView {
   return (organisation) => {
     const scope = scopeOf(models, organisation, past?.today);
@@ -49,7 +49,7 @@ export function scopedServices(
       past: services.past,
       mailbox: null,
     };
-    const trace = clusterTraces(ask, scopedTraceView(scope));
+    const trace = clusterTraces(queryGateways, scopedTraceView(scope));
     return { services: within as AdminServices, trace };
   };
 }
@@ -95,19 +95,19 @@ function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: 
 
 /** The policy service, pinned to one organisation's rule set. */
 function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
-  const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
+  const scoped = <R extends { readonly organisation?: string | undefined }>(request: R) => {
     if (request.organisation !== undefined && request.organisation !== organisation)
       throw notFound('There is no organisation with this name.');
     return { ...request, organisation };
   };
   return {
-    state: async (request = {}) => policy.state(theirs(request)),
-    saveDraft: async (request, by) => policy.saveDraft(theirs(request), by),
-    discardDraft: async (request, by) => policy.discardDraft(theirs(request), by),
-    publish: async (request, by) => policy.publish(theirs(request), by),
-    schedule: async (request, by) => policy.schedule(theirs(request), by),
-    before: async (request) => policy.before(theirs(request)),
-    undo: async (request, by) => policy.undo(theirs(request), by),
-    explain: async (request) => policy.explain({ ...theirs(request), isScoped: true }),
+    state: async (request = {}) => policy.state(scoped(request)),
+    saveDraft: async (request, by) => policy.saveDraft(scoped(request), by),
+    discardDraft: async (request, by) => policy.discardDraft(scoped(request), by),
+    publish: async (request, by) => policy.publish(scoped(request), by),
+    schedule: async (request, by) => policy.schedule(scoped(request), by),
+    before: async (request) => policy.before(scoped(request)),
+    undo: async (request, by) => policy.undo(scoped(request), by),
+    explain: async (request) => policy.explain({ ...scoped(request), isScoped: true }),
   };
 }

@@ -16,17 +16,17 @@ const NO_PERSON = 'There is no user with this address.';
 
 /** Delegates, restricted to one organisation. */
 export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
-  const ours = (...addresses: string[]): void => {
+  const requireInScope = (...addresses: string[]): void => {
     if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
   };
   return {
     list: async () => (await deputies.list()).filter(({ address }) => scope.has(address)),
     async appoint(request, by) {
-      ours(request.address, request.deputy);
+      requireInScope(request.address, request.deputy);
       await deputies.appoint(request, by);
     },
     async dismiss(request, by) {
-      ours(request.address);
+      requireInScope(request.address);
       await deputies.dismiss(request, by);
     },
   };
@@ -36,7 +36,7 @@ const NOT_OURS = 'This is not one of your mail domains.';
 const NO_PAIR = 'There is no password for this pair.';
 
 /** Requests all rows, so that they can be filtered before pagination. */
-export const whole = <R extends PageRequest>(request: R): R => ({
+export const unpaged = <R extends PageRequest>(request: R): R => ({
   ...request,
   page: 0,
   pageRows: Number.MAX_SAFE_INTEGER,
@@ -64,7 +64,7 @@ export function scopedUsers(people: UsersService, scope: Scope): ScopedUsers {
   };
   return {
     async list(request) {
-      const { rows } = await people.list(whole(request));
+      const { rows } = await people.list(unpaged(request));
       return paginate(
         rows.filter(({ address }) => scope.has(address)),
         request,
@@ -106,32 +106,32 @@ type ScopedPdf = Pick<
 
 /** A password shared by all senders belongs to no organisation, so only gateway-wide operators see it. */
 export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
-  const isTheirs = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
-  const theirs = (pair: PairAddresses): void => {
-    if (!isTheirs(pair)) throw notFound(NO_PAIR);
+  const isInScope = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
+  const requireInScope = (pair: PairAddresses): void => {
+    if (!isInScope(pair)) throw notFound(NO_PAIR);
   };
   const domain = (name: string): void => {
     if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound(NOT_OURS);
   };
   return {
     async pairs(request) {
-      const { rows } = await pdf.pairs(whole(request));
+      const { rows } = await pdf.pairs(unpaged(request));
       return paginate(
         rows.filter(({ sender }) => scope.has(sender)),
         request,
       );
     },
-    pair: async (pair) => (isTheirs(pair) ? pdf.pair(pair) : null),
+    pair: async (pair) => (isInScope(pair) ? pdf.pair(pair) : null),
     async show(request, by) {
-      theirs(request);
+      requireInScope(request);
       return pdf.show(request, by);
     },
     async reset(pair, by) {
-      theirs(pair);
+      requireInScope(pair);
       await pdf.reset(pair, by);
     },
     async resendNotice(pair, by) {
-      theirs(pair);
+      requireInScope(pair);
       await pdf.resendNotice(pair, by);
     },
     templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),

@@ -20,9 +20,12 @@ const RETRY_MS = MINUTE_MS; // Delay after a failure.
 
 type StampingDeps = ServiceDeps & Omit<TimeStampPorts, 'keys'>;
 
-export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<boolean>): () => Promise<void> {
+export function checkpointStampJob(
+  deps: StampingDeps,
+  isLeader: () => Promise<boolean>,
+): () => Promise<void> {
   const { ledger, models, nowMs } = deps;
-  let tried = { atMs: Number.NEGATIVE_INFINITY, servers: models.timeStamps.servers };
+  let lastAttempt = { atMs: Number.NEGATIVE_INFINITY, servers: models.timeStamps.servers };
   return async () => {
     const { everyMinutes, stamps, hasUnstamped } = models.checkpointStamps;
     const { servers } = models.timeStamps;
@@ -30,9 +33,9 @@ export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<bool
     // Use the absolute difference, so that a clock set backwards does not stall the job.
     const isRecent = (atMs: number, withinMs: number): boolean => Math.abs(nowMs() - atMs) < withinMs;
     if (stamps.last && isRecent(stamps.last.at, everyMinutes * MINUTE_MS)) return;
-    if (servers === tried.servers && isRecent(tried.atMs, RETRY_MS)) return;
-    if (!(await ledger.status()).writable || !(await leads())) return;
-    tried = { atMs: nowMs(), servers };
+    if (servers === lastAttempt.servers && isRecent(lastAttempt.atMs, RETRY_MS)) return;
+    if (!(await ledger.status()).writable || !(await isLeader())) return;
+    lastAttempt = { atMs: nowMs(), servers };
     const command = await stampHead(deps);
     // Decide from the read model, because the stream is long and its events are large.
     const decision = stampsDecider.decide(command, stamps);
@@ -60,14 +63,14 @@ async function stampHead(deps: StampingDeps): Promise<StampCommand> {
   const head = { position: String(position), hash: Buffer.from(hash).toString('hex') };
   const failures: string[] = [];
   for (const server of deps.models.timeStamps.servers) {
-    const end = await requestTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
+    const result = await requestTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
       (error: Error) => ({ kind: 'failed', why: error.message }) as const,
     );
-    if (end.kind === 'stamped') {
-      const stamp = { ...head, token: toBase64Url(end.token), authority: end.authority };
+    if (result.kind === 'stamped') {
+      const stamp = { ...head, token: toBase64Url(result.token), authority: result.authority };
       return { type: 'RecordCheckpointStamp', ...stamp, at: deps.nowMs() };
     }
-    failures.push(`${new URL(server.url).host}: ${end.why}`);
+    failures.push(`${new URL(server.url).host}: ${result.why}`);
   }
   const why = failures.join('; ') || 'there is no time stamp server';
   return { type: 'RecordCheckpointStampFailure', why, at: deps.nowMs() };

@@ -35,11 +35,11 @@ export function logExportService(ledger: ExportSource, nowMs: () => number) {
   };
 }
 
-export function serveLogDownload(app: FastifyInstance, port: LogExportService): void {
+export function serveLogDownload(app: FastifyInstance, service: LogExportService): void {
   app.get<{ Params: { ticket: string } }>(`${PATH}:ticket`, { exposeHeadRoute: false }, (request, reply) => {
-    const pieces = port.take(request.params.ticket);
+    const chunks = service.take(request.params.ticket);
     reply.header('cache-control', 'no-store');
-    if (!pieces)
+    if (!chunks)
       return reply
         .code(404)
         .send({ error: 'this link has expired or was already used: export the audit log again' });
@@ -47,6 +47,6 @@ export function serveLogDownload(app: FastifyInstance, port: LogExportService): 
     return reply
       .header('content-disposition', `attachment; filename="sealgate-log-${day}.jsonl"`)
       .type('application/jsonl')
-      .send(Readable.from(pieces, { objectMode: false }));
+      .send(Readable.from(chunks, { objectMode: false }));
   });
 }

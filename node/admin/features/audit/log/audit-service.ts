@@ -64,15 +64,15 @@ export function auditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
   /** Selects the events that the reader may see. */
-  isOpen: (event: StoredEvent) => boolean = () => true,
+  isVisible: (event: StoredEvent) => boolean = () => true,
 ) {
   const nameOf = (stream: string): string => streamDisplayName(models, stream);
   return {
     /** Oldest first. */
-    async history(thing: Entity): Promise<readonly HistoryRow[]> {
-      const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
+    async history(entity: Entity): Promise<readonly HistoryRow[]> {
+      const visible = (await historyOf(ledger, models, entity)).filter(({ event }) => isVisible(event));
       // Omit the payload for a rule change: the whole rule set says little about one rule.
-      return open.map(({ event, rule }) => ({
+      return visible.map(({ event, rule }) => ({
         ...rowOf(rule ? { ...event, payload: new Uint8Array() } : event, nameOf(event.stream)),
         rule,
       }));
@@ -96,7 +96,7 @@ export function auditService(
       const actor = request.actor.toLowerCase();
       const ofRequest = eventIdsOf(search);
       const matches = (e: StoredEvent): boolean =>
-        isOpen(e) &&
+        isVisible(e) &&
         (request.fromMs === null || e.atMs >= request.fromMs) &&
         (request.toMs === null || e.atMs <= request.toMs) &&
         e.actor.toLowerCase().includes(actor) &&

@@ -19,7 +19,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Entity, RuleChange } from './audit-types.ts';
 
-interface Happened {
+interface HistoryEntry {
   readonly event: StoredEvent;
   readonly rule: RuleChange | null;
 }
@@ -28,12 +28,14 @@ interface Happened {
 export async function historyOf(
   ledger: Pick<LedgerPort, 'readStream'>,
   models: ReadModels,
-  thing: Entity,
-): Promise<Happened[]> {
+  entity: Entity,
+): Promise<HistoryEntry[]> {
   const events: StoredEvent[] = [];
-  for (const stream of new Set(streamsOf(models, thing))) events.push(...(await ledger.readStream(stream)));
+  for (const stream of new Set(streamsOf(models, entity))) events.push(...(await ledger.readStream(stream)));
   events.sort((a, b) => Number(a.position - b.position));
-  return thing.of === 'rule' ? ruleChanges(events, thing.id) : events.map((event) => ({ event, rule: null }));
+  return entity.of === 'rule'
+    ? ruleChanges(events, entity.id)
+    : events.map((event) => ({ event, rule: null }));
 }
 
 function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string[] {
@@ -43,7 +45,7 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string
       return keyStreams(models, id);
     case 'person': {
       const address = addressOf(id);
-      const keys = models.ownKeys.ofAddress(address).flatMap(({ facts }) => ofPrivateKey(facts.keyId));
+      const keys = models.ownKeys.ofAddress(address).flatMap(({ facts }) => privateKeyStreams(facts.keyId));
       const certificates = models.certificates
         .ofAddress(address)
         .map(({ facts }) => certificateStream(facts.sha256));
@@ -59,7 +61,7 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string
   }
 }
 
-const ofPrivateKey = (keyId: string): string[] => [keyStream(keyId), exportStream(keyId)];
+const privateKeyStreams = (keyId: string): string[] => [keyStream(keyId), exportStream(keyId)];
 
 /** `id` is `smime/<SHA-256>`, `openpgp/<fingerprint>` or a private key ID. A certificate and its key share one history. */
 function keyStreams(models: ReadModels, id: string): string[] {
@@ -68,7 +70,10 @@ function keyStreams(models: ReadModels, id: string): string[] {
   if (own) {
     const named = own.owner.kind === 'person' ? models.certificates.ofAddress(own.owner.address) : [];
     const certified = named.filter(({ facts }) => facts.keyId === own.keyId);
-    return [...ofPrivateKey(own.keyId), ...certified.map(({ facts }) => certificateStream(facts.sha256))];
+    return [
+      ...privateKeyStreams(own.keyId),
+      ...certified.map(({ facts }) => certificateStream(facts.sha256)),
+    ];
   }
   const keyIds = [
     findCertificate(models, bare)?.facts.keyId ?? [],
@@ -78,13 +83,13 @@ function keyStreams(models: ReadModels, id: string): string[] {
     certificateStream(bare),
     anchorStream(bare),
     partnerKeyStream(bare),
-    ...keyIds.flatMap(ofPrivateKey),
+    ...keyIds.flatMap(privateKeyStreams),
   ];
 }
 
 /** The publications that added, changed, moved or removed the named rule. */
-function ruleChanges(events: readonly StoredEvent[], name: string): Happened[] {
-  const changes: Happened[] = [];
+function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
+  const changes: HistoryEntry[] = [];
   let last = { text: '', place: 0 };
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;

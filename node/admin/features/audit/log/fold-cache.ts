@@ -19,7 +19,7 @@ export interface Folded<T> {
 }
 
 /** `onProgress` throws once nobody is waiting for the fold. */
-export type Folding<T> = (tell: (progress: Progress) => void) => Promise<Folded<T>>;
+export type Folding<T> = (onProgress: (progress: Progress) => void) => Promise<Folded<T>>;
 
 interface Entry<T> {
   readonly ready: Promise<Folded<T>>;
@@ -33,7 +33,7 @@ interface Entry<T> {
 export class FoldCache<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #keptMax: number;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #onRelease = (): void => {};
   #isStopped = false;
 
@@ -44,12 +44,12 @@ export class FoldCache<T> {
 
   /** Waits for the fold and keeps it cached until `use` has finished. */
   use<R>(key: string, fold: Folding<T>, use: (value: T) => Promise<R>): Promise<R> {
-    return this.#holding(key, fold, async ({ ready }) => use((await ready).value));
+    return this.#withEntry(key, fold, async ({ ready }) => use((await ready).value));
   }
 
   /** Returns the result, or the progress after `timeoutMs`. The fold continues as long as someone polls. */
   peek(key: string, fold: Folding<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
-    return this.#holding(key, fold, async (entry) => {
+    return this.#withEntry(key, fold, async (entry) => {
       const folded = await Promise.race([entry.ready, wait(timeoutMs, null, { ref: false })]);
       return folded ? { value: folded.value } : { progress: entry.progress };
     });
@@ -58,11 +58,11 @@ export class FoldCache<T> {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#onRelease();
-    await this.#turn;
+    await this.#queue;
     await Promise.all([...this.#entries.keys()].map((key) => this.#drop(key)));
   }
 
-  async #holding<R>(key: string, fold: Folding<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
+  async #withEntry<R>(key: string, fold: Folding<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
     const entry = this.#entries.get(key) ?? this.#begin(key, fold);
     clearTimeout(entry.timer);
     entry.users += 1;
@@ -79,31 +79,33 @@ export class FoldCache<T> {
   #begin(key: string, fold: Folding<T>): Entry<T> {
     if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
       throw new AdminRefusal('unavailable', 'Too many past views are loading. Try again in a minute.');
-    const tell = (progress: Progress): void => {
+    const onProgress = (progress: Progress): void => {
       const isAbandoned = entry.users === 0 && performance.now() - entry.usedAt > ABANDONED_MS;
       if (this.#isStopped || isAbandoned)
         throw new AdminRefusal('unavailable', 'Reading the event log was cancelled.');
       entry.progress = progress;
     };
-    const ready = this.#turn.then(async () => {
-      await this.#makeRoom();
-      tell(entry.progress);
-      entry.folded = await fold(tell);
+    const ready = this.#queue.then(async () => {
+      await this.#evict();
+      onProgress(entry.progress);
+      entry.folded = await fold(onProgress);
       if (entry.users === 0) this.#dropLater(key, entry);
       return entry.folded;
     });
     const entry: Entry<T> = { ready, folded: null, progress: { done: 0, total: 0 }, users: 0, usedAt: 0 };
     this.#entries.set(key, entry);
-    this.#turn = ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
+    this.#queue = ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
     return entry;
   }
 
   /** Evicts the least recently used entry, waiting if all are in use. */
-  async #makeRoom(): Promise<void> {
+  async #evict(): Promise<void> {
     while (!this.#isStopped) {
-      const kept = [...this.#entries].filter(([, { folded }]) => folded);
-      if (kept.length < this.#keptMax) return;
-      const [oldest] = kept.filter(([, { users }]) => users === 0).sort((a, b) => a[1].usedAt - b[1].usedAt);
+      const loaded = [...this.#entries].filter(([, { folded }]) => folded);
+      if (loaded.length < this.#keptMax) return;
+      const [oldest] = loaded
+        .filter(([, { users }]) => users === 0)
+        .sort((a, b) => a[1].usedAt - b[1].usedAt);
       if (oldest) await this.#drop(oldest[0]);
       else
         await new Promise<void>((resolve) => {

@@ -18,20 +18,20 @@ export function pastDeps<Sources extends ServiceDeps>(
   models: ReadModels,
   atMs: number,
 ): Sources {
-  const open: Partial<ServiceDeps> = {
+  const allowed: Partial<ServiceDeps> = {
     settings: present.settings,
     log: present.log,
     layout: layoutOf(join(present.layout.root, NO_FOLDER)),
-    ledger: closedBut(logUntil(present.ledger, models.position)),
+    ledger: stubExcept(logUntil(present.ledger, models.position)),
     models,
     past: { atMs, today: present.models },
   };
-  const closed = Object.fromEntries(Object.keys(present).map((name) => [name, closedBut({})]));
-  return { ...closed, ...open, nowMs: () => atMs, validate: NOBODY_ASKED } as unknown as Sources;
+  const stubs = Object.fromEntries(Object.keys(present).map((name) => [name, stubExcept({})]));
+  return { ...stubs, ...allowed, nowMs: () => atMs, validate: OFFLINE_VALIDATOR } as unknown as Sources;
 }
 
 /** A stand-in for any client: every call except those in `allowed` throws. */
-function closedBut<T>(open: object): T {
+function stubExcept<T>(allowed: object): T {
   const refuse = (): never => {
     throw new AdminRefusal(
       'only-now',
@@ -39,7 +39,7 @@ function closedBut<T>(open: object): T {
     );
   };
   return new Proxy(refuse, {
-    get: (_, name) => (name === 'then' ? undefined : (Reflect.get(open, name) ?? closedBut({}))),
+    get: (_, name) => (name === 'then' ? undefined : (Reflect.get(allowed, name) ?? stubExcept({}))),
   }) as T;
 }
 
@@ -57,7 +57,7 @@ function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'r
 }
 
 /** Past revocation responses of other CAs are not in the event log. Certificate rows that depend on them say so. */
-const NOBODY_ASKED: Omit<ValidateClient, 'close'> = {
+const OFFLINE_VALIDATOR: Omit<ValidateClient, 'close'> = {
   revision: 0,
   statusOf: async ({ path }) =>
     path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', noSource: true })),

@@ -79,12 +79,12 @@ export function pastService(
   const moments = new FoldCache<Visited>(MOMENTS_MAX);
   const differences = new FoldCache<Difference>(DIFFERENCES_MAX);
   /** Only a point in the past is immutable and can be cached. */
-  const isOver = (moment: Moment): moment is NonNullable<Moment> =>
+  const isPast = (moment: Moment): moment is NonNullable<Moment> =>
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
   function visiting(at: string): [key: string, Folding<Visited>] {
     const moment = readMoment(at);
-    if (!isOver(moment)) throw new MomentError('it is not in the past');
+    if (!isPast(moment)) throw new MomentError('it is not in the past');
     const visit = folding(deps, async (fold, dropTexts) => {
       await fold.advanceTo(moment);
       if (fold.atMs === null) throw new MomentError('the event log begins later');
@@ -96,27 +96,27 @@ export function pastService(
     return [momentText(moment), visit];
   }
 
-  async function fixed(text: string): Promise<Moment> {
+  async function pinMoment(text: string): Promise<Moment> {
     const moment = readMoment(text);
-    return isOver(moment) ? moment : { position: (await deps.ledger.head()).position };
+    return isPast(moment) ? moment : { position: (await deps.ledger.head()).position };
   }
 
   return {
     moment: (at) =>
-      refusing(async () => {
+      withRefusals(async () => {
         const found = await moments.peek(...visiting(at), WAIT_MS);
         if ('progress' in found) return { state: 'reading', ...found.progress };
         return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
       }),
     visit: (at, organisation, use) =>
-      refusing(() =>
+      withRefusals(() =>
         moments.use(...visiting(at), ({ built }) =>
           use(organisation === null ? built : built.within(organisation)),
         ),
       ),
     difference: (first, second) =>
-      refusing(async () => {
-        const [from, to] = [await fixed(first), await fixed(second)];
+      withRefusals(async () => {
+        const [from, to] = [await pinMoment(first), await pinMoment(second)];
         const compare = folding(deps, async (fold, dropTexts) => {
           const value = differenceView(await changesBetween(fold, from, to));
           dropTexts();
@@ -139,19 +139,19 @@ function folding<T>(
   { ledger, layout }: PastDeps,
   use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,
 ): Folding<T> {
-  return (tell) => {
+  return (onProgress) => {
     const texts = textFile(layout.modelTexts, { keeps: false });
     const dropTexts = (): void => texts.restore(null);
-    return use(new LogFold(ledger, texts, tell), dropTexts).catch((error: Error) => {
+    return use(new LogFold(ledger, texts, onProgress), dropTexts).catch((error: Error) => {
       dropTexts();
       throw error;
     });
   };
 }
 
-async function refusing<T>(ask: () => Promise<T>): Promise<T> {
+async function withRefusals<T>(run: () => Promise<T>): Promise<T> {
   try {
-    return await ask();
+    return await run();
   } catch (error) {
     if (error instanceof MomentError)
       throw new AdminRefusal('no-such-moment', `Invalid point in time: ${error.message}.`);

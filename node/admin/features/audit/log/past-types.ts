@@ -44,5 +44,5 @@ export interface PastService {
   difference(from: string, to: string): Promise<Pending<Difference> & { readonly until: string }>;
   moment(at: string): Promise<Pending<PastMoment>>;
   /** Runs `use` with the services at that point in time, scoped to `organisation` (null for no restriction). */
-  visit<T>(at: string, organisation: string | null, use: (reach: PastView) => Promise<T>): Promise<T>;
+  visit<T>(at: string, organisation: string | null, use: (view: PastView) => Promise<T>): Promise<T>;
 }

@@ -35,20 +35,20 @@ export interface CloudScript {
 
 const TEST_MAILS_SEEN = 10; // The user has just sent the message, so the newest few are enough.
 
-type Words = Readonly<Record<WordUse, string>>;
+type SecretWords = Readonly<Record<WordUse, string>>;
 
-const NO_WORDS: Words = { proof: '', outgoing: '', incoming: '' };
+const NO_WORDS: SecretWords = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
   readonly traces: ClusterTraces;
   /** The current secret words, in plaintext. */
-  wordsOf(name: string): Promise<Words>;
+  wordsOf(name: string): Promise<SecretWords>;
 }
 
 export type CloudGuideService = ReturnType<typeof cloudGuideService>;
 
 export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps) {
-  const known = (name: string): KnownCloudServer => {
+  const requireServer = (name: string): KnownCloudServer => {
     const found = models.cloudServers.get(name);
     if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return found;
@@ -57,8 +57,8 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
   const nameIn = (server: KnownCloudServer): string | null =>
     server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
 
-  function exchangeSetup(name: string, words: Words): ExchangeSetup {
-    const server = known(name);
+  function exchangeSetup(name: string, words: SecretWords): ExchangeSetup {
+    const server = requireServer(name);
     const { kind, tenantId, domains, setup } = server.settings;
     if (kind !== 'exchange-online' || tenantId === null)
       throw new AdminRefusal('not-allowed', 'This is not Exchange Online.');
@@ -83,7 +83,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
 
   return {
     async get({ name }: { name: string }): Promise<CloudGuide> {
-      const server = known(name);
+      const server = requireServer(name);
       const certificateName = nameIn(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
       return {
@@ -123,7 +123,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
     },
     /** For Google Workspace. Contains the secret words. */
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
-      const server = known(name);
+      const server = requireServer(name);
       const { kind, setup, wayOut } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'This is not Google Workspace.');
       const { mx, onlyFromGateway } = setup;
@@ -141,7 +141,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
     async find({
       name,
       test,
-      address: written,
+      address: input,
       sinceMs,
     }: {
       name: string;
@@ -149,17 +149,17 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       address: string;
       sinceMs: number;
     }): Promise<TestFinding> {
-      known(name);
-      const address = addressOf(written);
+      requireServer(name);
+      const address = addressOf(input);
       const filter = test === 'out' ? { from: address } : { to: address };
       const query = { search: '', state: null, before: null, limit: TEST_MAILS_SEEN, sinceMs };
       const { rows } = await traces.search({ ...query, ...filter });
-      const stories = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
-      const mails = stories.flatMap(({ mail }) => mail ?? []);
+      const results = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
+      const messages = results.flatMap(({ mail }) => mail ?? []);
       // A message from another internal server says nothing about this route.
-      const isOnThisWay = ({ session }: MailTrace): boolean =>
+      const isOnThisRoute = ({ session }: MailTrace): boolean =>
         test === 'in' || session?.zone !== 'inside' || session.cloud === name;
-      return findingOf(test, mails.filter(isOnThisWay));
+      return findingOf(test, messages.filter(isOnThisRoute));
     },
   };
 }

@@ -79,14 +79,14 @@ export type CloudService = ReturnType<typeof cloudService>;
 export function cloudService(deps: ServiceDeps, tests: CloudTests) {
   const { models, keys } = deps;
 
-  const known = (name: string): NamedCloudServer => {
+  const requireServer = (name: string): NamedCloudServer => {
     const found = models.cloudServers.get(name);
     if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return found;
   };
   const sealed = (secret: string): Promise<string> =>
     keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
-  const opened = async (token: string): Promise<string> => {
+  const unseal = async (token: string): Promise<string> => {
     const data = await keys.openToken({ purpose: 'server-password', token }).catch(throwRefusal);
     return Buffer.from(data).toString('utf8');
   };
@@ -124,12 +124,12 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
       const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
-      const whole = await withPassword(settings, null);
-      await send(name, { type: 'AddCloudServer', name, settings: whole, words, at: by.atMs }, by);
+      const sealedSettings = await withPassword(settings, null);
+      await send(name, { type: 'AddCloudServer', name, settings: sealedSettings, words, at: by.atMs }, by);
     },
     async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const whole = await withPassword(settings, known(name).settings);
-      await send(name, { type: 'ChangeCloudServer', settings: whole, at: by.atMs }, by);
+      const sealedSettings = await withPassword(settings, requireServer(name).settings);
+      await send(name, { type: 'ChangeCloudServer', settings: sealedSettings, at: by.atMs }, by);
     },
     remove: ({ name }: { name: string }, by: Actor) =>
       send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
@@ -148,10 +148,10 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
       send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
     /** The current secret words, in plaintext. */
     async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
-      const { words } = known(name);
+      const { words } = requireServer(name);
       const entries = WORD_USES.map(async (use) => {
         const word = words[use]?.now;
-        return [use, word ? await opened(word.sealed) : ''] as const;
+        return [use, word ? await unseal(word.sealed) : ''] as const;
       });
       return Object.fromEntries(await Promise.all(entries)) as Record<WordUse, string>;
     },

@@ -39,39 +39,41 @@ export interface BounceAnswer {
 
 export type CloudTests = ReturnType<typeof cloudTests>;
 
-export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
+export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, layout, settings } = deps;
 
-  function known(name: string) {
+  function requireServer(name: string) {
     const server = models.cloudServers.get(name);
     if (!server) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return server;
   }
 
   /** Returns the address if it suits the test. */
-  function checked({ name, test, address: written }: BounceTestRequest): string {
-    const { domains } = known(name).settings;
-    const address = addressOf(written);
-    const isThere = domains.includes(address.slice(address.lastIndexOf('@') + 1));
-    if (isThere === (test === 'bounce-in')) return address;
+  function validateAddress({ name, test, address: input }: BounceTestRequest): string {
+    const { domains } = requireServer(name).settings;
+    const address = addressOf(input);
+    const isPresent = domains.includes(address.slice(address.lastIndexOf('@') + 1));
+    if (isPresent === (test === 'bounce-in')) return address;
     throw new AdminRefusal(
       'malformed',
-      isThere ? 'Enter an address outside your company.' : 'Enter an address whose mailbox is in this cloud.',
+      isPresent
+        ? 'Enter an address outside your company.'
+        : 'Enter an address whose mailbox is in this cloud.',
     );
   }
 
   /** Waits until `send` has picked up recent changes to the route. */
-  async function published(way: string): Promise<void> {
+  async function waitForRoute(way: string): Promise<void> {
     const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    const isThere = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
-    while (!isThere() && performance.now() < untilMs) await wait(POLL_MS);
+    const isPresent = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
+    while (!isPresent() && performance.now() < untilMs) await wait(POLL_MS);
     await wait(SEND_POLL_MS);
   }
 
-  async function queued(server: string, to: string): Promise<QueueHeader> {
-    const { settings: there, certificate } = known(server);
-    const way = routeDigest(there, certificate?.certificate);
-    await published(way);
+  async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
+    const { settings: serverSettings, certificate } = requireServer(server);
+    const way = routeDigest(serverSettings, certificate?.certificate);
+    await waitForRoute(way);
     const nowMs = Date.now();
     const id = randomBytes(8).toString('hex');
     const spoolId = `${settings.node}.0.cloud-test-${id}`;
@@ -94,7 +96,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
       cloud: { out: null, marks: {}, test: { server, way } },
     };
     const mail = buildNotice({
-      from: `MAILER-DAEMON@${known(server).settings.domains[0]}`,
+      from: `MAILER-DAEMON@${requireServer(server).settings.domains[0]}`,
       to,
       subject: 'Test of the mail gateway',
       text: 'The mail gateway tries its way to the cloud with this mail. Nothing is to be done.',
@@ -111,9 +113,9 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
     return header;
   }
 
-  async function answerTo({ spoolId }: QueueHeader): Promise<BounceAnswer | null> {
+  async function waitForReply({ spoolId }: QueueHeader): Promise<BounceAnswer | null> {
     for (const untilMs = performance.now() + RESPONSE_TIMEOUT_MS; performance.now() < untilMs; ) {
-      const responses = await ask({ ask: 'parts', spoolIds: [spoolId] });
+      const responses = await queryGateways({ ask: 'parts', spoolIds: [spoolId] });
       const mails = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
       const last = mails
         .flatMap((mail) => mail.parts.sent)
@@ -129,8 +131,8 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
     /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
     async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
       const { name, test } = request;
-      const header = await queued(name, checked(request));
-      const answer = await answerTo(header);
+      const header = await enqueueTest(name, validateAddress(request));
+      const answer = await waitForReply(header);
       if (answer?.taken) {
         const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
         await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
@@ -143,6 +145,6 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
     },
     /** Whether a message from this tenant has arrived. The pipeline records the first one. */
     checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>
-      known(name).passed.arrival !== undefined,
+      requireServer(name).passed.arrival !== undefined,
   };
 }

@@ -45,8 +45,8 @@ const NOTHING: TestFinding = {
 };
 
 /** `messages` are all that match the test, newest first. */
-export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFinding {
-  const [newest] = mails;
+export function findingOf(test: TestMail, messages: readonly MailTrace[]): TestFinding {
+  const [newest] = messages;
   if (!newest) return NOTHING;
   const copies = newest.decision?.recipients.flatMap((item) => item.copies) ?? [];
   const last = copies
@@ -55,7 +55,7 @@ export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFind
     .at(-1);
   const isRefused = last !== undefined && last.outcome !== 'delivered';
   return {
-    state: stateOf(test, newest, mails, last?.outcome),
+    state: stateOf(test, newest, messages, last?.outcome),
     spoolId: newest.spoolId,
     atMs: newest.atMs,
     host: last?.host ?? '',
@@ -67,11 +67,11 @@ export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFind
 function stateOf(
   test: TestMail,
   newest: MailTrace,
-  mails: readonly MailTrace[],
+  messages: readonly MailTrace[],
   last: string | undefined,
 ): TestState {
   const isSame = ({ messageId }: MailTrace): boolean => messageId !== '' && messageId === newest.messageId;
-  if (mails.filter(isSame).length > 1) return 'again';
+  if (messages.filter(isSame).length > 1) return 'again';
   if (test === 'out' && newest.session?.zone !== 'inside') return 'not-proven';
   switch (newest.state) {
     case 'sent':

@@ -290,8 +290,8 @@ export function connectionRulesService(deps: ServiceDeps) {
     /** Null resets a limit to the value in `sealgate.yaml`; omitted limits are unchanged. */
     async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
       const all = { ...models.connectionPolicy.limits, ...change };
-      const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
-      const limits = receiveLimitsSchema.parse(Object.fromEntries(kept));
+      const overrides = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
+      const limits = receiveLimitsSchema.parse(Object.fromEntries(overrides));
       await perform(
         deps,
         connectionPolicyDecider,
@@ -321,8 +321,8 @@ export function connectionRulesService(deps: ServiceDeps) {
       const { dns = {} } = models.connectionPolicy.limits;
       return selected.map(({ name, zone, address, port, peers }) => {
         const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };
-        const isTaken = peers.length === 0 || peersIn(peers)(peer);
-        const found = isTaken ? ruleFor({ peer, listener: name, ...at }) : null;
+        const isAccepted = peers.length === 0 || peersIn(peers)(peer);
+        const found = isAccepted ? ruleFor({ peer, listener: name, ...at }) : null;
         const written = sender === '' ? null : sender && canonical(sender);
         const mail = { sender: written, recipient: recipient && canonical(recipient), isSecure };
         const forAll =
@@ -333,7 +333,7 @@ export function connectionRulesService(deps: ServiceDeps) {
           found,
           mail,
           forAll,
-          isTaken ? null : POLICY_REJECTIONS.connection,
+          isAccepted ? null : POLICY_REJECTIONS.connection,
         );
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });

@@ -57,14 +57,14 @@ export function devicesService(deps: ServiceDeps) {
   const send = async (name: string, command: DeviceCommand, by: Actor): Promise<void> => {
     await perform(deps, deviceDecider, deviceStream(name), command, by);
   };
-  const known = (name: string) => {
+  const requireDevice = (name: string) => {
     const device = models.devices.get(name);
     if (!device) throw new AdminRefusal('unknown', 'There is no device with this name.');
     return device;
   };
   return {
     async state(): Promise<DevicesState> {
-      const marks = parseDeviceActivity(readTextIfExists(deviceActivityPath(layout)));
+      const activity = parseDeviceActivity(readTextIfExists(deviceActivityPath(layout)));
       const { submission } = settings.receive;
       const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
       return {
@@ -74,26 +74,26 @@ export function devicesService(deps: ServiceDeps) {
           isOn: device.isOn,
           passwords: device.passwords.map(({ setAt, untilMs }) => ({ setAtMs: setAt, untilMs })),
           certificates: device.certificates,
-          last: marks?.devices[device.name] ?? null,
+          last: activity?.devices[device.name] ?? null,
         })),
-        refused: marks?.refused.toReversed() ?? [],
+        refused: activity?.refused.toReversed() ?? [],
         door: submission // legacy name
           ? { host: settings.hostname, port: portOf(submission.port), tlsPort: portOf(submission.tlsPort) }
           : null,
       };
     },
-    add: async ({ name, settings: wanted }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'AddDevice', name, settings: withRanges(wanted), at: by.atMs }, by),
-    change: async ({ name, settings: wanted }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'ChangeDevice', settings: withRanges(wanted), at: by.atMs }, by),
+    add: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
+      send(name, { type: 'AddDevice', name, settings: withRanges(requested), at: by.atMs }, by),
+    change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
+      send(name, { type: 'ChangeDevice', settings: withRanges(requested), at: by.atMs }, by),
     /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
     async newPassword(
       { name, oldForHours }: { name: string; oldForHours: number },
       by: Actor,
     ): Promise<{ password: string }> {
-      const [present] = known(name).passwords;
+      const [current] = requireDevice(name).passwords;
       const password = readablePassword();
-      const verifier = await verifierText(password, present?.verifier ?? null);
+      const verifier = await verifierText(password, current?.verifier ?? null);
       const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
       await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs, at: by.atMs }, by);
       return { password };
@@ -102,7 +102,7 @@ export function devicesService(deps: ServiceDeps) {
       send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
     /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
     async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
-      const host = `${known(name)
+      const host = `${requireDevice(name)
         .name.replace(/[^a-z0-9]+/g, '-')
         .replace(/-$/, '')}.devices.${settings.hostname}`;
       const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(throwRefusal);
@@ -114,8 +114,8 @@ export function devicesService(deps: ServiceDeps) {
       return identity;
     },
     /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
-    trustCertificate: ({ name, certificate: given }: { name: string; certificate: string }, by: Actor) => {
-      const certificate = { by: 'fingerprint', sha256: fingerprintOf(given) } as const;
+    trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, by: Actor) => {
+      const certificate = { by: 'fingerprint', sha256: fingerprintOf(input) } as const;
       return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
     },
     /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
@@ -142,8 +142,8 @@ function withRanges(settings: DeviceSettings): DeviceSettings {
 }
 
 /** In a file with several certificates, the first is the device's. */
-const fingerprintOf = (given: string): string =>
-  given.includes('-----BEGIN') ? certificateIn(given).fingerprint256 : given;
+const fingerprintOf = (input: string): string =>
+  input.includes('-----BEGIN') ? certificateIn(input).fingerprint256 : input;
 
 function certificateIn(pem: string): X509Certificate {
   try {

@@ -59,7 +59,7 @@ export interface FoundRecord {
 
 const DNS_MS = 10_000;
 /** Covers the retry period, plus a few days for servers that verify late. */
-const RECORD_STAYS_MS = 14 * 86_400_000;
+const RECORD_RETENTION_MS = 14 * 86_400_000;
 
 /** 2048 bits, per RFC 8301 §3.2. Longer keys do not always fit in one DNS response. */
 const KINDS: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: KeyAlgorithm }[] = [
@@ -83,14 +83,14 @@ export function dkimService(deps: Deps) {
     return found;
   };
 
-  async function look(domain: string, { keys }: DkimKeys): Promise<FoundRecord[]> {
+  async function lookUpRecords(domain: string, { keys }: DkimKeys): Promise<FoundRecord[]> {
     return Promise.all(
       keys.map(async (key): Promise<FoundRecord> => {
         const name = dkimName(key.selector, domain);
-        const end = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_MS, fresh: true });
-        if (end.kind === 'none') return { name, found: 'missing' };
-        if (end.kind !== 'ok') return { name, found: 'unknown' };
-        const texts = (end.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
+        const result = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_MS, fresh: true });
+        if (result.kind === 'none') return { name, found: 'missing' };
+        if (result.kind !== 'ok') return { name, found: 'unknown' };
+        const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
         return { name, found: checkRecord(texts, key) };
       }),
     );
@@ -122,7 +122,7 @@ export function dkimService(deps: Deps) {
     },
     /** Looks up the DNS records of these keys. */
     look: async ({ domain, name }: { domain: string; name: string }) =>
-      look(domainOf(domain), keysOf(domainOf(domain), name)),
+      lookUpRecords(domainOf(domain), keysOf(domainOf(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
     async use(
       {
@@ -134,7 +134,9 @@ export function dkimService(deps: Deps) {
     ) {
       const domain = domainOf(input);
       const keys = keysOf(domain, name);
-      const bad = unchecked ? [] : (await look(domain, keys)).filter(({ found }) => found !== 'ours');
+      const bad = unchecked
+        ? []
+        : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && bad.length > 0) {
         const why = bad.map((item) => `${item.name}: ${WHY_NOT[item.found]}`).join('; ');
         throw new AdminRefusal(
@@ -185,7 +187,7 @@ const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
 async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
   const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
   const meta = metaOf(by);
-  const made = await Promise.all(
+  const generated = await Promise.all(
     KINDS.map(async ({ algorithm, suffix, key }, index) => {
       const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', meta);
       const facts: DkimKey = {
@@ -199,13 +201,18 @@ async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Pr
   );
   const stream = dkimStream(domain);
   const stored = await deps.ledger.readStream(stream);
-  const command = { type: 'MakeDkimKeys', name, keys: made.map(({ facts }) => facts), at: by.atMs } as const;
+  const command = {
+    type: 'MakeDkimKeys',
+    name,
+    keys: generated.map(({ facts }) => facts),
+    at: by.atMs,
+  } as const;
   const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
   if (decision.kind === 'refused') throw refusal(decision.refusal);
   const events = decision.events.map((event, index) =>
-    draftOf(dkimDecider, stream, event, meta, made.length + index),
+    draftOf(dkimDecider, stream, event, meta, generated.length + index),
   );
-  await appendWithRetry(deps.ledger, [...made.map(({ draft }) => draft), ...events], {
+  await appendWithRetry(deps.ledger, [...generated.map(({ draft }) => draft), ...events], {
     stream,
     version: stored.length,
   });
@@ -221,6 +228,6 @@ function rowOf(domain: string, { name, status, since, keys }: DkimKeys): DkimKey
       const host = dkimName(key.selector, domain);
       return { name: host, text, zoneLine: `${host}. 3600 IN TXT ${zoneText(text)}` };
     }),
-    recordsUntilMs: status === 'former' ? since + RECORD_STAYS_MS : null,
+    recordsUntilMs: status === 'former' ? since + RECORD_RETENTION_MS : null,
   };
 }

@@ -61,17 +61,17 @@ function finder<T>(
   namesOf: (record: T) => readonly string[],
 ): (...names: string[]) => T[] {
   if (records.length === 0) return () => [];
-  const places = new Map<string, number[]>();
-  for (const [place, record] of records.entries())
+  const indexes = new Map<string, number[]>();
+  for (const [index, record] of records.entries())
     for (const name of namesOf(record)) {
-      const all = places.get(name) ?? [];
-      places.set(name, all);
-      all.push(place);
+      const all = indexes.get(name) ?? [];
+      indexes.set(name, all);
+      all.push(index);
     }
   return (...names) =>
-    [...new Set(names.flatMap((name) => places.get(name) ?? []))]
+    [...new Set(names.flatMap((name) => indexes.get(name) ?? []))]
       .sort((a, b) => a - b)
-      .map((place) => records[place] as T);
+      .map((index) => records[index] as T);
 }
 
 /** Returns a function that gives a recipient's webmail events, or nothing if the message did not go to webmail. */
@@ -81,12 +81,14 @@ function mailboxFinder(
 ): (recipient: DecidedRecipient) => { mailbox?: MailboxMark[] } {
   const marksOf = finder(mailbox, ({ recipient }) => [recipient]);
   // The notification to the recipient is a separate message.
-  const wordsTo = finder(others, ({ event, recipients }) => (event === 'delivered' ? recipients : []));
+  const notificationsTo = finder(others, ({ event, recipients }) =>
+    event === 'delivered' ? recipients : [],
+  );
   return ({ recipient, copies }) => {
     const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
     const known = marksOf(recipient, ...readers);
     if (readers.length === 0 && known.length === 0) return {};
-    const [announcement] = wordsTo(...readers);
+    const [announcement] = notificationsTo(...readers);
     const marks = [
       ...(announcement ? [{ atMs: announcement.atMs, act: 'announced' as const }] : []),
       ...known.map(({ atMs, act }) => ({ atMs, act })),

@@ -91,14 +91,17 @@ interface Source {
 export interface TraceView {
   /** The visible part of a message, or null if there is none. */
   of(mail: MailParts): MailParts | null;
-  isFoundBy(request: TraceSearch, spoolId: string, seen: MailParts): boolean;
+  isFoundBy(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
 }
 
-const WHOLE: TraceView = { of: (mail) => mail, isFoundBy: () => true };
+const UNRESTRICTED: TraceView = { of: (mail) => mail, isFoundBy: () => true };
 
 /** Counts all messages, regardless of organisation. */
-async function flowOf(ask: QueryGateways, query: FlowQuery): Promise<MailFlow> {
-  const answers = (await ask(query)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
+async function flowOf(queryGateways: QueryGateways, query: FlowQuery): Promise<MailFlow> {
+  const answers = (await queryGateways(query)).map(({ name, sources }) => ({
+    name,
+    steps: sources?.[0]?.flow,
+  }));
   return {
     stepMs: query.stepHours * HOUR_MS,
     rows: flowRows(
@@ -109,28 +112,32 @@ async function flowOf(ask: QueryGateways, query: FlowQuery): Promise<MailFlow> {
   };
 }
 
-async function searchAll(ask: QueryGateways, view: TraceView, request: TraceSearch): Promise<MailPage> {
+async function searchAll(
+  queryGateways: QueryGateways,
+  view: TraceView,
+  request: TraceSearch,
+): Promise<MailPage> {
   const { compare } = directionOf(request);
   const { before, limit, state } = request;
-  const found = chosen(await ask({ ask: 'find', ...request }));
+  const found = selectSources(await queryGateways({ ask: 'find', ...request }));
   const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
   const ends = found.sources.flatMap(({ answer }) => answer.next ?? []);
   const last = moments[limit - 1];
   if (moments.length > limit && last !== undefined) ends.push(last);
   const [end = null] = ends.sort(compare);
-  const isHere = (moment: string): boolean =>
+  const isOnPage = (moment: string): boolean =>
     (end === null || compare(moment, end) <= 0) && (before === null || compare(moment, before) > 0);
-  const named = Map.groupBy(moments.filter(isHere), idOf);
+  const named = Map.groupBy(moments.filter(isOnPage), idOf);
   if (named.size === 0) return { rows: [], next: end, silent: found.silent };
-  const known = chosen(await ask({ ask: 'parts', spoolIds: [...named.keys()] }));
+  const known = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...named.keys()] }));
   const rows = [...named].flatMap(([id, here]) => {
     const { parts, gateways, each } = combineSources(known, id);
     const [moment = ''] = [...here, ...(each.length > 1 ? foundAt(request, id, each) : [])].sort();
-    const seen = each.length === 0 ? null : view.of(parts);
-    if (seen === null || !view.isFoundBy(request, id, seen)) return [];
-    const row = rowOf(buildTrace(id, seen));
+    const visible = each.length === 0 ? null : view.of(parts);
+    if (visible === null || !view.isFoundBy(request, id, visible)) return [];
+    const row = rowOf(buildTrace(id, visible));
     const matches = state === null || row.state === state;
-    return isHere(moment) && matches ? [{ moment, row: { ...row, gateways } }] : [];
+    return isOnPage(moment) && matches ? [{ moment, row: { ...row, gateways } }] : [];
   });
   rows.sort((a, b) => compare(a.moment, b.moment));
   // A gateway running an earlier version may understand only the second query.
@@ -153,30 +160,30 @@ export const mergeUnreachable = (all: readonly SilentGateway[]): SilentGateway[]
     hasCopy: same.every(({ hasCopy }) => hasCopy),
   }));
 
-export function clusterTraces(ask: QueryGateways, view: TraceView = WHOLE): ClusterTraces {
+export function clusterTraces(queryGateways: QueryGateways, view: TraceView = UNRESTRICTED): ClusterTraces {
   return {
-    search: (request) => searchAll(ask, view, request),
-    flow: (query) => flowOf(ask, query),
+    search: (request) => searchAll(queryGateways, view, request),
+    flow: (query) => flowOf(queryGateways, query),
     async get(spoolId) {
-      const known = chosen(await ask({ ask: 'parts', spoolIds: [spoolId] }));
+      const known = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
       const { parts, gateways, each } = combineSources(known, spoolId);
-      const seen = each.length > 0 ? view.of(parts) : null;
-      if (!seen) return { mail: null, silent: known.silent };
-      const mail = buildTrace(spoolId, seen);
+      const visible = each.length > 0 ? view.of(parts) : null;
+      if (!visible) return { mail: null, silent: known.silent };
+      const mail = buildTrace(spoolId, visible);
       const answers = mail.decision?.recipients.map(explainOutcome) ?? [];
-      return { mail: { ...mail, timeline: timelineOf(seen), answers, gateways }, silent: known.silent };
+      return { mail: { ...mail, timeline: timelineOf(visible), answers, gateways }, silent: known.silent };
     },
   };
 }
 
-interface Chosen {
+interface SelectedSources {
   readonly sources: readonly Source[];
   readonly silent: readonly SilentGateway[];
   readonly isAlone: boolean;
 }
 
 /** Selects each gateway's own response or, if it was unreachable, the replicas that others hold. */
-function chosen(answers: readonly GatewayResponse[]): Chosen {
+function selectSources(answers: readonly GatewayResponse[]): SelectedSources {
   const sources: Source[] = [];
   const copied = new Set<string>();
   const names = new Map(answers.map(({ node, name }) => [node, name]));
@@ -198,7 +205,7 @@ function chosen(answers: readonly GatewayResponse[]): Chosen {
 }
 
 function combineSources(
-  { sources, isAlone }: Chosen,
+  { sources, isAlone }: SelectedSources,
   spoolId: string,
 ): { parts: MailParts; gateways: TraceOrigin[]; each: MailParts[] } {
   const each: MailParts[] = [];

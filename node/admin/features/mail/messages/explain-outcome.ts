@@ -52,14 +52,18 @@ export function explainOutcome(decided: Decided): PlainAnswer {
   if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
   if (end === 'back-to-sender') return { kind: 'returned', why: causeOf({ rule: name, why }), rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
-  const ways = copies.map(({ protection }) => leftAs(protection));
+  const protections = copies.map(({ protection }) => leftAs(protection));
   const steps = stepsOf(decided);
   const has = (prefix: string): boolean => steps.some(({ code }) => code.startsWith(prefix));
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
-  const method = ways.find((way) => way === 'smime' || way === 'openpgp' || way === 'pdf');
-  const isOpen = ways.some((way) => way === 'signed' || way === 'clear' || way === 'untouched');
-  if (method && !isOpen) return { kind: 'encrypted', method, rule };
-  if (ways.includes('webmail') && !isOpen) return { kind: 'mailbox', rule };
+  const method = protections.find(
+    (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',
+  );
+  const hasUnencrypted = protections.some(
+    (protection) => protection === 'signed' || protection === 'clear' || protection === 'untouched',
+  );
+  if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule };
+  if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule };
   if (has('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };
   if (has('step.noEncryption.')) {
     const missing = steps

@@ -74,14 +74,17 @@ function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs
     const direction = zone === undefined ? 'unknown' : directionOf(zone, isOurs(recipient));
     const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
     const left = copy === undefined ? 'none' : leftAs(copy.protection);
-    return `${direction} ${direction === 'incoming' ? cameAs(verdict, left) : left} ${OUTCOMES[end]}`;
+    return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, left) : left} ${OUTCOMES[end]}`;
   });
   const facts = { spoolId, position, results: [...new Set(results)] };
   return { keys: results.map((result) => `decided ${result}`), logEntry: { message: 'mail decided', facts } };
 }
 
 /** How the message was protected on arrival. Only a valid signature counts. */
-function cameAs({ layers, writtenIn, signature }: Verdict, left: LeftAs | 'none'): LeftAs | 'none' {
+function arrivalProtection(
+  { layers, writtenIn, signature }: Verdict,
+  left: LeftAs | 'none',
+): LeftAs | 'none' {
   if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
   const encrypted = layers.find((layer) => layer.kind === 'encrypted');
   if (encrypted) return encrypted.technology;

@@ -70,8 +70,10 @@ export function flowRows(query: FlowQuery, gateways: readonly (readonly FlowStep
   return Array.from({ length: query.steps }, (_, step): FlowRow => {
     const { counts, queueAgeMs } = mergeStep(gateways.map((steps) => steps[step]));
     const of = (key: string): number => counts[key] ?? 0;
-    const ways = (direction: string) =>
-      Object.fromEntries(LEFT_AS.map((way) => [way, of(`decided ${direction} ${way} passed`)]));
+    const byProtection = (direction: string) =>
+      Object.fromEntries(
+        LEFT_AS.map((protection) => [protection, of(`decided ${direction} ${protection} passed`)]),
+      );
     return {
       fromMs: (query.firstHour + step * query.stepHours) * HOUR_MS,
       fromInside: of('received inside'),
@@ -80,8 +82,8 @@ export function flowRows(query: FlowQuery, gateways: readonly (readonly FlowStep
       delivered: of('sent delivered'),
       deferred: of('sent deferred'),
       bounced: of('sent bounced'),
-      outgoing: ways('outgoing') as FlowRow['outgoing'],
-      incoming: ways('incoming') as FlowRow['incoming'],
+      outgoing: byProtection('outgoing') as FlowRow['outgoing'],
+      incoming: byProtection('incoming') as FlowRow['incoming'],
       queueAgeMs,
     };
   });

@@ -56,13 +56,13 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   const path = join(layout.web, 'flow.json');
   const saved = readSaved(path, tallySchema);
   const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
-  const tellsFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
+  const logFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
   let savedAtMs = performance.now();
   let isChanged = false;
   let hasIdleHours = false;
-  let turn: Promise<void> = Promise.resolve();
+  let queue: Promise<void> = Promise.resolve();
 
-  async function takeIn(journal: CountedJournal): Promise<void> {
+  async function ingest(journal: CountedJournal): Promise<void> {
     const from = tally.tails[journal] ?? null;
     let countedUntilMs: number | undefined;
     let newestMs = from?.newestMs ?? 0;
@@ -76,7 +76,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
         add(tally, counted);
         const { atMs, logEntry } = counted;
         newestMs = Math.max(newestMs, atMs + 1);
-        if (logEntry && atMs >= tellsFromMs) log.info({ ...logEntry.facts, atMs }, logEntry.message);
+        if (logEntry && atMs >= logFromMs) log.info({ ...logEntry.facts, atMs }, logEntry.message);
       }
       tally.tails[journal] = { ...checkpoint, newestMs };
       isChanged = true;
@@ -86,10 +86,10 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
 
   function catchUp(): Promise<void> {
     const run = async (): Promise<void> => {
-      for (const journal of COUNTED_JOURNALS) await takeIn(journal);
+      for (const journal of COUNTED_JOURNALS) await ingest(journal);
     };
-    turn = turn.then(run, run);
-    return turn;
+    queue = queue.then(run, run);
+    return queue;
   }
 
   function save(): void {
@@ -101,12 +101,12 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     isChanged = false;
   }
 
-  const complain = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
+  const logFailure = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
   const follow = async (): Promise<void> => {
     await catchUp();
     if (performance.now() - savedAtMs > SAVE_MS) save();
   };
-  const stop = poll(FOLLOW_MS, follow, complain);
+  const stop = poll(FOLLOW_MS, follow, logFailure);
   return {
     totals: () => catchUp().then(() => tally),
     steps: (query) => catchUp().then(() => stepsOf(tally, query)),
@@ -120,7 +120,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     },
     close() {
       isChanged ||= hasIdleHours;
-      return stop().then(catchUp).then(save).catch(complain);
+      return stop().then(catchUp).then(save).catch(logFailure);
     },
   };
 }

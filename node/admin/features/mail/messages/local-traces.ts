@@ -37,7 +37,7 @@ export async function localTraces(
   const indexOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
 
   /** Replicas appear and disappear at run time. An index is deleted along with its journals. */
-  async function copied(): Promise<[string, TraceIndex][]> {
+  async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
     const owners = namesIn(layout.traceCopies).filter((name) => OWNER.test(name));
     for (const owner of owners) {
       const journals = join(layout.traceCopies, owner);
@@ -64,7 +64,7 @@ export async function localTraces(
       }
       if (query.ask === 'decisions') return onlyOwn({ records: await records.of(query) });
       if (query.ask === 'try-draft') return onlyOwn({ tried: await records.tryDraft(query) });
-      const sources = [[null, own] as const, ...(await copied())];
+      const sources = [[null, own] as const, ...(await syncReplicaIndexes())];
       return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, query))) };
     },
     async close() {

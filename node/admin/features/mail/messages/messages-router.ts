@@ -109,11 +109,11 @@ export const messagesRouter = router({
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {
       const entered = spoolIdIn(input.spoolId) ?? input.spoolId;
-      const story = await ctx.trace.get(entered);
-      if (story.mail !== null) return story;
+      const result = await ctx.trace.get(entered);
+      if (result.mail !== null) return result;
       const found = await ctx.trace.search({ search: entered, state: null, before: null, limit: ROWS_MAX });
       const candidates = found.rows.filter(({ spoolId }) => spoolId.startsWith(entered));
-      if (candidates.length === 0) return story;
+      if (candidates.length === 0) return result;
       const all = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
       return ctx.trace.get(resolveShortId(entered, all, '').id);
     }),

@@ -7,12 +7,12 @@ import type { LocalTraces } from './local-traces.ts';
 import { traceResponseSchema } from './trace-query.ts';
 
 export function gatewayQuerier(
-  held: LocalTraces,
+  local: LocalTraces,
   others: Pick<OthersClient, 'trace'>,
   gateways: OtherGateways,
 ): QueryGateways {
   return async (query, withinMs) => {
-    const own = held.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
+    const own = local.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
     const text = JSON.stringify(query);
     const pending = gateways.ask((node) => others.trace(node, text, withinMs));
     const answers = (await pending).map(

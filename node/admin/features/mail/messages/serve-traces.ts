@@ -7,7 +7,7 @@ import { traceQuerySchema } from './trace-query.ts';
 
 export function serveTraces(
   layout: Layout,
-  held: LocalTraces,
+  local: LocalTraces,
   waiting: (query: unknown) => Promise<unknown>,
   log: Log,
 ): Promise<IpcServer> {
@@ -16,7 +16,7 @@ export function serveTraces(
       async answer({ question: query }: { question: string }): Promise<string> {
         const request = traceQuerySchema.safeParse(parsed(query));
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
-        return JSON.stringify(await held.answer(request.data));
+        return JSON.stringify(await local.answer(request.data));
       },
       waiting: ({ question: query }: { question: unknown }) => waiting(query),
     },

@@ -38,7 +38,7 @@ export interface TimelineEntry {
 
 type Moment = Omit<TimelineEntry, 'afterMs'>;
 
-const NOBODY = { host: '', answer: '', by: '', reason: '' };
+const BLANK = { host: '', answer: '', by: '', reason: '' };
 
 export function timelineOf({
   received,
@@ -51,23 +51,23 @@ export function timelineOf({
   const moments: Moment[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
-    moments.push({ ...NOBODY, atMs, what: 'received', recipients, host: peer });
+    moments.push({ ...BLANK, atMs, what: 'received', recipients, host: peer });
   }
   for (const { atMs, recipient, why } of holds) {
-    moments.push({ ...NOBODY, atMs, what: 'hold', recipients: [recipient], answer: why });
+    moments.push({ ...BLANK, atMs, what: 'hold', recipients: [recipient], answer: why });
   }
   for (const { recipient, rule, end, why, atMs } of decided?.recipients ?? []) {
     const answer = causeOf({ rule, why });
     const what = end === 'delivered' ? 'queued' : end;
     moments.push({
-      ...{ ...NOBODY, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer },
+      ...{ ...BLANK, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer },
     });
   }
   for (const { atMs, act, recipients, by, reason } of acts) {
-    moments.push({ ...NOBODY, atMs, what: `act-${act}`, recipients, by, reason });
+    moments.push({ ...BLANK, atMs, what: `act-${act}`, recipients, by, reason });
   }
   for (const { atMs, act, recipient } of mailbox) {
-    moments.push({ ...NOBODY, atMs, what: `mailbox-${act}`, recipients: [recipient] });
+    moments.push({ ...BLANK, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
   for (const record of sent) {
     const { atMs, recipients, nextHop, reply, by = '', reason = '' } = record;
@@ -83,12 +83,12 @@ export function timelineOf({
         reason,
       });
   }
-  const ordered = together(moments).sort((a, b) => a.atMs - b.atMs);
+  const ordered = mergeRecipients(moments).sort((a, b) => a.atMs - b.atMs);
   return ordered.map((moment, i) => ({ ...moment, afterMs: moment.atMs - (ordered[i - 1] ?? moment).atMs }));
 }
 
 /** Merges simultaneous identical events for several recipients into one entry. */
-function together(moments: readonly Moment[]): Moment[] {
+function mergeRecipients(moments: readonly Moment[]): Moment[] {
   const groups = Map.groupBy(moments, ({ recipients: _, ...same }) => JSON.stringify(same));
   return [...groups.values()].map((group) => ({
     ...(group[0] as Moment),

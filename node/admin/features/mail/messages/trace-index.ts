@@ -64,15 +64,15 @@ export async function openTraceIndex(
     await store.clear();
     await store.put('format', FORMAT);
   }
-  let catching: Promise<void> | null = null;
+  let running: Promise<void> | null = null;
 
   /** Only one run at a time. A caller waits for a run that started after its call. */
   async function catchUp(): Promise<void> {
-    if (catching) await catching.catch(() => {});
-    catching ??= takeIn(store, folders.journals).finally(() => {
-      catching = null;
+    if (running) await running.catch(() => {});
+    running ??= ingest(store, folders.journals).finally(() => {
+      running = null;
     });
-    await catching;
+    await running;
   }
   const follow = setInterval(() => {
     catchUp().catch((error: Error) => log.error({ error: error.message }, 'trace journals cannot be read'));
@@ -100,14 +100,14 @@ export async function openTraceIndex(
     async close() {
       clearInterval(follow);
       clearInterval(pruning);
-      await catching?.catch(() => {});
+      await running?.catch(() => {});
       await store.close();
     },
   };
 }
 
 /** Reads all journals in step, chunk by chunk, so that the records of one message become one write. */
-async function takeIn(store: Store, folder: string): Promise<void> {
+async function ingest(store: Store, folder: string): Promise<void> {
   const tails = await Promise.all(
     JOURNALS.map(async (journal) => {
       const stored = await store.get(`tail!${journal}`);
@@ -118,16 +118,16 @@ async function takeIn(store: Store, folder: string): Promise<void> {
   try {
     for (;;) {
       const records: TraceRecord[] = [];
-      const marks: Write[] = [];
+      const checkpoints: Write[] = [];
       for (const { journal, pieces } of tails) {
         const next = pieces.next();
         if (next.done) continue;
         const { lines, checkpoint } = next.value;
         records.push(...lines.flatMap((line) => readTraceLine(journal, line) ?? []));
-        marks.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
+        checkpoints.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
       }
-      if (marks.length === 0) return;
-      await writeAll(store, [...(await writesOf(store, records)), ...marks]);
+      if (checkpoints.length === 0) return;
+      await writeAll(store, [...(await writesOf(store, records)), ...checkpoints]);
     }
   } finally {
     for (const { pieces } of tails) pieces.return(undefined); // Closes its files.

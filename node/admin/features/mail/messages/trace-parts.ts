@@ -17,7 +17,7 @@ export function withRecords(parts: MailParts, records: readonly TraceRecord[]): 
   let known = parts;
   for (const { of, record } of records) {
     if (of === 'receive') known = { ...known, received: record };
-    if (of === 'protect') known = decidedAnew(known, record);
+    if (of === 'protect') known = applyDecision(known, record);
   }
   return withLists(known, {
     sent: records.flatMap(({ of, record }) => (of === 'send' ? [record] : [])),
@@ -30,12 +30,12 @@ export function withRecords(parts: MailParts, records: readonly TraceRecord[]): 
 /** Merges two gateways' records of a message that one took over from the other. */
 export function mergeParts(a: MailParts, b: MailParts): MailParts {
   const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
-  const decided = newer.decided ? decidedAnew(older, newer.decided) : older;
+  const decided = newer.decided ? applyDecision(older, newer.decided) : older;
   return withLists({ ...decided, received: older.received ?? newer.received }, newer);
 }
 
 /** A part released from quarantine is decided again, for its own recipients only. */
-function decidedAnew(parts: MailParts, record: Decided): MailParts {
+function applyDecision(parts: MailParts, record: Decided): MailParts {
   const { decided } = parts;
   const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
   const again = new Set(record.recipients.map(({ recipient }) => recipient));
@@ -53,11 +53,11 @@ function withLists(parts: MailParts, more: Lists): MailParts {
     ...(list(parts) ?? []),
     ...(list(more) ?? []),
   ];
-  const acts = inOrder(
+  const acts = sortedUnique(
     both((lists) => lists.acts),
     ({ atMs, holdId }) => `${atMs} ${holdId}`,
   );
-  const looks = inOrder(
+  const looks = sortedUnique(
     both((lists) => lists.looks),
     ({ atMs, by }) => `${atMs} ${by}`,
   );
@@ -76,27 +76,27 @@ function withLists(parts: MailParts, more: Lists): MailParts {
 
 /** Transactions of one copy can end in the same millisecond, so the recipients are part of the identity. */
 function keptAttempts(sent: readonly Sent[]): Sent[] {
-  const all = inOrder(
+  const all = sortedUnique(
     sent,
     (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
   );
-  return lastOnes(all, ATTEMPTS_KEPT, (item) => {
-    const whom = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
-    return outcomeOf(item) ? whom.map((address) => `${item.queueId} ${address}`) : [];
+  return keepLatest(all, ATTEMPTS_KEPT, (item) => {
+    const keys = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
+    return outcomeOf(item) ? keys.map((address) => `${item.queueId} ${address}`) : [];
   });
 }
 
 function keptHolds(holds: readonly EarlierHold[]): EarlierHold[] {
-  const all = inOrder(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
-  return lastOnes(all, HOLDS_KEPT, ({ recipient }) => [recipient]);
+  const all = sortedUnique(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
+  return keepLatest(all, HOLDS_KEPT, ({ recipient }) => [recipient]);
 }
 
 /** Two servers may report the same event; the earliest counts. */
 const firstMarks = (marks: readonly MailboxRecord[]): MailboxRecord[] =>
-  inOrder(marks, ({ act, recipient }) => `${act} ${recipient}`);
+  sortedUnique(marks, ({ act, recipient }) => `${act} ${recipient}`);
 
 /** Sorts oldest first and keeps the first record of each identity. */
-function inOrder<T extends { readonly atMs: number }>(
+function sortedUnique<T extends { readonly atMs: number }>(
   records: readonly T[],
   identityOf: (record: T) => string,
 ): T[] {
@@ -110,10 +110,10 @@ function inOrder<T extends { readonly atMs: number }>(
 }
 
 /** Keeps the last `count` records, plus the last record for each key. */
-function lastOnes<T>(records: T[], count: number, tellsOf: (record: T) => readonly string[]): T[] {
+function keepLatest<T>(records: T[], count: number, keysOf: (record: T) => readonly string[]): T[] {
   if (records.length <= count) return records;
   const last = new Map<string, T>();
-  for (const record of records) for (const whom of tellsOf(record)) last.set(whom, record);
+  for (const record of records) for (const keys of keysOf(record)) last.set(keys, record);
   const kept = new Set([...last.values(), ...records.slice(-count)]);
   return records.filter((record) => kept.has(record));
 }

@@ -45,28 +45,28 @@ export function storedPostings(store: Store, prefix: string, direction: Directio
   let at = 0;
   let count = AFTER_SEEK;
   let isStarted = false;
-  let isOver = false;
+  let isExhausted = false;
 
-  async function more(): Promise<boolean> {
+  async function readBatch(): Promise<boolean> {
     read = (await keys.nextv(count)).map((key) => key.slice(prefix.length));
     at = 0;
     count = Math.min(count * 2, READ_ON_MAX);
-    isOver = read.length === 0;
-    return !isOver;
+    isExhausted = read.length === 0;
+    return !isExhausted;
   }
 
   return {
     async beyond(bound) {
       while (at < read.length && direction.compare(read[at] as string, bound) <= 0) at += 1;
       if (at < read.length) return read[at] as string;
-      if (isOver) return null;
+      if (isExhausted) return null;
       // When the very next entry is wanted, reading on is cheaper than seeking.
       if (!isStarted || read.at(-1) !== bound) {
         keys.seek(prefix + bound);
         count = AFTER_SEEK;
       }
       isStarted = true;
-      while (await more()) {
+      while (await readBatch()) {
         at = read.findIndex((moment) => direction.compare(moment, bound) > 0);
         if (at !== -1) return read[at] as string;
         at = read.length;

@@ -88,13 +88,13 @@ const heldActSchema = z.looseObject({
 export type HeldActRecord = z.infer<typeof heldActSchema>;
 
 /** From `web`: someone replayed the decision, and so saw the subject and the other inputs of the rules. */
-const lookSchema = z.looseObject({
+const accessSchema = z.looseObject({
   event: z.literal('replayed'),
   atMs: z.number(),
   spoolId: z.string(),
   by: z.string(),
 });
-export type AccessRecord = z.infer<typeof lookSchema>;
+export type AccessRecord = z.infer<typeof accessSchema>;
 
 /** From `protect`: an event in the recipient's webmail mailbox (node/mail/protect/webmail/apply-notification.ts). */
 const mailboxSchema = z.looseObject({
@@ -132,7 +132,7 @@ export const mailPartsSchema = z.object({
   sent: z.array(sentSchema).readonly(),
   acts: z.array(heldActSchema).readonly().optional(),
   holds: z.array(earlierHoldSchema).readonly().optional(),
-  looks: z.array(lookSchema).readonly().optional(),
+  looks: z.array(accessSchema).readonly().optional(),
   mailbox: z.array(mailboxSchema).readonly().optional(),
 });
 
@@ -160,8 +160,8 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
     }
     case 'protect': {
       // Check the event first, because a failing schema costs more than the rest of the parsing.
-      const letter = Object(value).event === 'mailbox' ? mailboxSchema.safeParse(value).data : null;
-      if (letter) return { of: 'mailbox', spoolId: letter.spoolId, record: letter };
+      const mailboxRecord = Object(value).event === 'mailbox' ? mailboxSchema.safeParse(value).data : null;
+      if (mailboxRecord) return { of: 'mailbox', spoolId: mailboxRecord.spoolId, record: mailboxRecord };
       const { data } = decidedSchema.safeParse(value);
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }
@@ -170,8 +170,8 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
       return data ? { of: journal, spoolId: data.traceId, record: data } : null;
     }
     case 'web': {
-      const look = lookSchema.safeParse(value).data;
-      if (look) return { of: 'look', spoolId: look.spoolId, record: look };
+      const access = accessSchema.safeParse(value).data;
+      if (access) return { of: 'look', spoolId: access.spoolId, record: access };
       const { data } = heldActSchema.safeParse(value);
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }

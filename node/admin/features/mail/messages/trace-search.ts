@@ -59,14 +59,14 @@ export interface TraceMatches {
 
 const STEPS_MAX = 40_000; // About 200 ms of work; the caller then gets a cursor to continue from.
 const SCAN_BATCH_SIZE = 64;
-const LOOK_STEPS = 8; // Reading one message costs as much as this many seeks.
+const STEPS_PER_READ = 8; // Reading one message costs as much as this many seeks.
 const TERMS_MAX = 40; // Distinct terms per prefix that are read in parallel.
-const BEGUN_MAX = 4_000; // For a prefix with more terms than that: keys that are sorted in memory.
+const PREFIX_KEYS_MAX = 4_000; // For a prefix with more terms than that: keys that are sorted in memory.
 const IDS_MAX = 2_000; // Messages read at once for an ID prefix.
 const WORDS_MAX = 8;
 const NEWEST = 'g'; // Sorts after every hex digit.
 /** The gateway, its epoch and the start of the unique part (node/storage/spool/spool-id.ts). */
-const BEGINS_LIKE_AN_ID = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
+const ID_PREFIX = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
 
 export const termPrefix = (term: string): string => `term!${term}\u0000`;
 
@@ -76,7 +76,7 @@ interface Filter {
   readonly fits: (terms: ReadonlySet<string>, spoolId: string) => boolean;
 }
 
-interface Reading {
+interface SearchContext {
   readonly store: Store;
   readonly direction: Direction;
 }
@@ -93,7 +93,7 @@ export function foundByTerms(request: TraceSearch, spoolId: string, terms: Reado
     const prefixes = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
     return [...terms].some((term) => prefixes.some((item) => term.startsWith(item)));
   };
-  const given: [TermField, string | undefined][] = [
+  const criteria: [TermField, string | undefined][] = [
     ['from', from],
     ['to', to],
     ['rule', rule],
@@ -102,7 +102,7 @@ export function foundByTerms(request: TraceSearch, spoolId: string, terms: Reado
   return (
     (state === null || terms.has(termOf('state', state))) &&
     (!left || leftTerms(left).some((term) => terms.has(term))) &&
-    given.every(([field, text = '']) => text.trim() === '' || begins([field], text.trim())) &&
+    criteria.every(([field, text = '']) => text.trim() === '' || begins([field], text.trim())) &&
     wordsIn(search).every((word) => spoolId.startsWith(spoolIdIn(word) ?? word) || begins(WORD_FIELDS, word))
   );
 }
@@ -114,7 +114,7 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   const until = untilMs === undefined ? NEWEST : formatTimeKey(untilMs + 1);
   const oldest = sinceMs === undefined ? '' : formatTimeKey(sinceMs);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
-  const looked = filters.filter(({ postings }) => postings === null);
+  const scanned = filters.filter(({ postings }) => postings === null);
   const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
   const steps = { left: STEPS_MAX };
   const edge = request.isOldestFirst ? oldest : until;
@@ -123,8 +123,8 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   let batch: string[] = [];
   /** Filters the current batch. Returns the cursor once the page is full. */
   const take = async (): Promise<string | null> => {
-    const matching = looked.length === 0 ? batch : await fittingOf(store, batch, looked);
-    steps.left -= looked.length === 0 ? 0 : batch.length * LOOK_STEPS;
+    const matching = scanned.length === 0 ? batch : await filterMoments(store, batch, scanned);
+    steps.left -= scanned.length === 0 ? 0 : batch.length * STEPS_PER_READ;
     batch = [];
     moments.push(...matching.slice(0, limit - moments.length));
     return moments.length >= limit ? (moments.at(-1) as string) : null;
@@ -134,7 +134,7 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
       if (!isInTime(request, moment)) break;
       if (matches) batch.push(moment);
       const isLast = steps.left <= 0;
-      if (!isLast && batch.length < (looked.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
+      if (!isLast && batch.length < (scanned.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
       const end = await take();
       // A candidate not yet checked against all lists comes first on the next page.
       if (end !== null || steps.left <= 0)
@@ -146,7 +146,7 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   }
 }
 
-async function fittingOf(
+async function filterMoments(
   store: Store,
   moments: readonly string[],
   filters: readonly Filter[],
@@ -159,22 +159,22 @@ async function fittingOf(
   });
 }
 
-async function filtersOf(reading: Reading, request: TraceSearch): Promise<Filter[]> {
+async function filtersOf(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
   const { state, from, to, rule, left, server } = request;
   const filters: Filter[] = [];
-  if (state !== null) filters.push(exactly(reading, [termOf('state', state)]));
-  if (left) filters.push(exactly(reading, leftTerms(left)));
-  const given: [TermField, string | undefined][] = [
+  if (state !== null) filters.push(exactly(context, [termOf('state', state)]));
+  if (left) filters.push(exactly(context, leftTerms(left)));
+  const criteria: [TermField, string | undefined][] = [
     ['from', from],
     ['to', to],
     ['rule', rule],
     ['server', server],
   ];
-  for (const [field, text = ''] of given) {
-    if (text.trim() !== '') filters.push(await prefixFilter(reading, [field], text.trim()));
+  for (const [field, text = ''] of criteria) {
+    if (text.trim() !== '') filters.push(await prefixFilter(context, [field], text.trim()));
   }
   for (const word of wordsIn(request.search)) {
-    filters.push((await byId(reading, word)) ?? (await prefixFilter(reading, WORD_FIELDS, word)));
+    filters.push((await byId(context, word)) ?? (await prefixFilter(context, WORD_FIELDS, word)));
   }
   return filters;
 }
@@ -189,7 +189,7 @@ function wordsIn(search: string): string[] {
     .slice(0, WORDS_MAX);
 }
 
-function exactly({ store, direction }: Reading, terms: readonly string[]): Filter {
+function exactly({ store, direction }: SearchContext, terms: readonly string[]): Filter {
   return {
     postings: anyOf(
       terms.map((term) => storedPostings(store, termPrefix(term), direction)),
@@ -200,28 +200,36 @@ function exactly({ store, direction }: Reading, terms: readonly string[]): Filte
 }
 
 /** Exact terms take precedence, so that a complete address is not treated as a prefix of another. */
-async function prefixFilter(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
-  const { store, direction } = reading;
+async function prefixFilter(
+  context: SearchContext,
+  fields: readonly TermField[],
+  text: string,
+): Promise<Filter> {
+  const { store, direction } = context;
   const texts = text.includes('@') ? [text] : [text, `@${text}`];
   const prefixes = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
-  const whole: string[] = [];
-  for (const term of prefixes) if (await isKnown(store, term)) whole.push(term);
-  if (whole.length > 0) return exactly(reading, whole);
+  const exactTerms: string[] = [];
+  for (const term of prefixes) if (await isKnown(store, term)) exactTerms.push(term);
+  if (exactTerms.length > 0) return exactly(context, exactTerms);
   const matches = (found: ReadonlySet<string>): boolean =>
     [...found].some((item) => prefixes.some((term) => item.startsWith(term)));
-  const terms = await termsBehind(store, prefixes);
-  if (terms !== null) return { ...exactly(reading, terms), fits: matches };
+  const terms = await termsWithPrefix(store, prefixes);
+  if (terms !== null) return { ...exactly(context, terms), fits: matches };
   const moments: string[] = [];
   for (const term of prefixes) {
-    const range = { gte: `term!${term}`, lt: `term!${term}\uffff`, limit: BEGUN_MAX - moments.length + 1 };
+    const range = {
+      gte: `term!${term}`,
+      lt: `term!${term}\uffff`,
+      limit: PREFIX_KEYS_MAX - moments.length + 1,
+    };
     for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
-    if (moments.length > BEGUN_MAX) return { postings: null, fits: matches };
+    if (moments.length > PREFIX_KEYS_MAX) return { postings: null, fits: matches };
   }
   return { postings: listedPostings(moments, direction), fits: matches };
 }
 
 /** The distinct terms with these prefixes, or null if there are too many to read in parallel. */
-async function termsBehind(store: Store, prefixes: readonly string[]): Promise<string[] | null> {
+async function termsWithPrefix(store: Store, prefixes: readonly string[]): Promise<string[] | null> {
   const terms: string[] = [];
   for (const beginning of prefixes) {
     const keys = store.keys({ gte: `term!${beginning}`, lt: `term!${beginning}\uffff` });
@@ -246,11 +254,11 @@ async function isKnown(store: Store, term: string): Promise<boolean> {
 }
 
 /** Matches a message ID, a derived ID or an ID prefix. Returns null if the word is none of these. */
-async function byId({ store, direction }: Reading, word: string): Promise<Filter | null> {
+async function byId({ store, direction }: SearchContext, word: string): Promise<Filter | null> {
   const id = spoolIdIn(word) ?? word;
   const stored = await store.get(`mail!${id}`);
   const found: [string, string][] = stored === undefined ? [] : [[id, stored]];
-  if (found.length === 0 && BEGINS_LIKE_AN_ID.test(word)) {
+  if (found.length === 0 && ID_PREFIX.test(word)) {
     const range = { gte: `mail!${word}`, lt: `mail!${word}\uffff`, limit: IDS_MAX + 1 };
     for (const [key, value] of await store.iterator(range).all())
       found.push([key.slice('mail!'.length), value]);

@@ -13,8 +13,8 @@ export const LEFT_WORDS = [...LEFT_AS, 'unencrypted'] as const;
 export type LeftWord = (typeof LEFT_WORDS)[number];
 
 export const leftTerms = (word: LeftWord): string[] => {
-  const ways: readonly LeftAs[] = word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
-  return ways.map((way) => termOf('left', way));
+  const protections: readonly LeftAs[] = word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
+  return protections.map((protection) => termOf('left', protection));
 };
 
 /** `from`, `to`: an address or `@domain`. `server`: the next hop's name or address. */

@@ -20,13 +20,13 @@ import { type QueueRequest, type QueueResponse, queueResponseSchema } from './qu
 import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-types.ts';
 import { mergeQueueLists } from './queued-messages.ts';
 
-const EARLIER_ROWS_MAX = 500;
+const LEGACY_ROWS_MAX = 500;
 const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
 
 /** Resolves to null if there is no response. */
 export type QueryQueue = (node: string, query: string, withinMs: number) => Promise<string | null>;
 
-type ListQuestion = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
+type ListRequest = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
 
 interface GatewayList {
   readonly name: string;
@@ -36,7 +36,7 @@ interface GatewayList {
 }
 
 /** `node` is null for this gateway. */
-interface Place extends LocalQueueList {
+interface LocatedMessage extends LocalQueueList {
   readonly node: string | null;
   readonly gateway: string;
 }
@@ -44,40 +44,40 @@ interface Place extends LocalQueueList {
 export function clusterQueue(
   own: LocalQueue,
   gateways: OtherGateways,
-  askWaiting: QueryQueue,
+  queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
-  async function askAll(query: QueueRequest, withinMs = PEER_QUERY_TIMEOUT_MS) {
-    const responses = await gateways.ask((node) => askWaiting(node, JSON.stringify(query), withinMs));
-    return responses.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
+  async function queryAll(query: QueueRequest, withinMs = PEER_QUERY_TIMEOUT_MS) {
+    const responses = await gateways.ask((node) => queryQueue(node, JSON.stringify(query), withinMs));
+    return responses.map(({ node, name, answer }) => ({ node, name, answer: parseResponse(answer) }));
   }
 
   /** Gateways running an earlier version reject sorting and paging, so they are asked again for as many rows as they allow. */
-  async function askLists(
-    { ask, question: query }: ListQuestion,
-    usualOrder: string,
+  async function queryLists(
+    { ask, question: query }: ListRequest,
+    defaultOrder: string,
   ): Promise<GatewayList[]> {
-    const { order = usualOrder, after, ...filters } = query;
-    const askFor = (node: string, request: object): Promise<string | null> =>
-      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...request } }), PEER_QUERY_TIMEOUT_MS);
-    const askedTwice = new Set<string>();
+    const { order = defaultOrder, after, ...filters } = query;
+    const queryNode = (node: string, request: object): Promise<string | null> =>
+      queryQueue(node, JSON.stringify({ ask, question: { ...filters, ...request } }), PEER_QUERY_TIMEOUT_MS);
+    const legacyNodes = new Set<string>();
     const responses = await gateways.ask(async (node) => {
-      const page = await askFor(node, { order, after });
-      if (page === null) askedTwice.add(node);
-      return page ?? askFor(node, { limit: EARLIER_ROWS_MAX });
+      const page = await queryNode(node, { order, after });
+      if (page === null) legacyNodes.add(node);
+      return page ?? queryNode(node, { limit: LEGACY_ROWS_MAX });
     });
     return responses.map(({ node, name, answer }) => ({
       name,
-      answer: readAnswer(answer),
-      isPage: !askedTwice.has(node),
+      answer: parseResponse(answer),
+      isPage: !legacyNodes.has(node),
     }));
   }
 
-  function gathered<List extends HeldList | QueuedList>(
-    here: List,
+  function collectLists<List extends HeldList | QueuedList>(
+    local: List,
     responses: readonly GatewayList[],
     listIn: (answer: QueueResponse) => List | null,
   ): Gaps & { lists: NamedList<List>[] } {
-    const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: here }];
+    const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: local }];
     const [silent, partial]: [string[], string[]] = [[], []];
     for (const { name, answer, isPage } of responses) {
       const list = answer && listIn(answer);
@@ -88,24 +88,26 @@ export function clusterQueue(
     return { lists, silent, partial };
   }
 
-  async function placeOf(where: 'queued' | 'held', input: string): Promise<Place> {
-    const here = own.candidates(where, input).map((part): Place => ({ ...part, node: null, gateway: '' }));
+  async function locate(where: 'queued' | 'held', input: string): Promise<LocatedMessage> {
+    const local = own
+      .candidates(where, input)
+      .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
     const none = where === 'held' ? NOT_HELD : NOT_QUEUED;
-    if (gateways.isAlone || here.some(({ id }) => id === input)) return resolveShortId(input, here, none);
-    const responses = await askAll({ ask: 'candidates', where, typed: input });
-    const there = responses.flatMap(({ node, name, answer }) =>
+    if (gateways.isAlone || local.some(({ id }) => id === input)) return resolveShortId(input, local, none);
+    const responses = await queryAll({ ask: 'candidates', where, typed: input });
+    const remote = responses.flatMap(({ node, name, answer }) =>
       answer && 'candidates' in answer
-        ? answer.candidates.map((part): Place => ({ ...part, node, gateway: name }))
+        ? answer.candidates.map((part): LocatedMessage => ({ ...part, node, gateway: name }))
         : [],
     );
     const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
     const missing = silent.length > 0 ? ` No response from: ${silent.join(', ')}.` : '';
-    return resolveShortId(input, [...here, ...there], none + missing);
+    return resolveShortId(input, [...local, ...remote], none + missing);
   }
 
   /** Sends a request to the gateway that has the message. */
-  async function askPlace({ node, gateway }: Place, query: QueueRequest): Promise<QueueResponse> {
-    const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(query), PEER_ACTION_TIMEOUT_MS));
+  async function queryOwner({ node, gateway }: LocatedMessage, query: QueueRequest): Promise<QueueResponse> {
+    const answer = parseResponse(await queryQueue(node ?? '', JSON.stringify(query), PEER_ACTION_TIMEOUT_MS));
     if (answer === null)
       throw new AdminRefusal(
         'unavailable',
@@ -116,10 +118,10 @@ export function clusterQueue(
   }
 
   const act: QueueService['act'] = async (request, by) => {
-    const place = await placeOf(isHeldAction(request.act) ? 'held' : 'queued', request.id);
-    const whole = { ...request, id: place.id };
-    if (place.node === null) return own.act(whole, by);
-    const answer = await askPlace(place, { ask: 'act', request: whole, by });
+    const located = await locate(isHeldAction(request.act) ? 'held' : 'queued', request.id);
+    const resolved = { ...request, id: located.id };
+    if (located.node === null) return own.act(resolved, by);
+    const answer = await queryOwner(located, { ask: 'act', request: resolved, by });
     return 'done' in answer ? answer.outcome : undefined;
   };
 
@@ -127,19 +129,19 @@ export function clusterQueue(
     list: () => own.list(),
     explainRoute: async (address) => own.explainRoute(address),
     async queuedEverywhere({ isHereOnly, ...query }) {
-      const responses = isHereOnly ? [] : await askLists({ ask: 'queued', question: query }, 'queuedAtMs');
-      const { lists, ...gaps } = gathered(await own.queued(query), responses, (answer) =>
+      const responses = isHereOnly ? [] : await queryLists({ ask: 'queued', question: query }, 'queuedAtMs');
+      const { lists, ...gaps } = collectLists(await own.queued(query), responses, (answer) =>
         'queued' in answer ? answer.queued : null,
       );
       return { ...mergeQueueLists(lists, query), ...gaps };
     },
     async actOnDomain(request, by) {
       await own.recordForDomain(request, by);
-      const [here, responses] = await Promise.all([
+      const [local, responses] = await Promise.all([
         own.obeyForDomain(request, by),
-        askAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
+        queryAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
       ]);
-      const results = [{ name: gateways.self().name, messages: here }];
+      const results = [{ name: gateways.self().name, messages: local }];
       const silent: string[] = [];
       for (const { name, answer } of responses) {
         if (answer && 'done' in answer) results.push({ name, messages: answer.messages ?? null });
@@ -150,16 +152,16 @@ export function clusterQueue(
     },
     held: async () => own.held(),
     async heldEverywhere({ isHereOnly, ...query }) {
-      const responses = isHereOnly ? [] : await askLists({ ask: 'held', question: query }, 'heldAtMs');
-      const { lists, ...gaps } = gathered(filterHeldRows(own.held(), query), responses, (answer) =>
+      const responses = isHereOnly ? [] : await queryLists({ ask: 'held', question: query }, 'heldAtMs');
+      const { lists, ...gaps } = collectLists(filterHeldRows(own.held(), query), responses, (answer) =>
         'held' in answer ? answer.held : null,
       );
       return { ...mergeHeldLists(lists, query), ...gaps };
     },
     async outline(input) {
-      const place = await placeOf('held', input);
-      if (place.node === null) return own.outline(place.id);
-      const answer = await askPlace(place, { ask: 'outline', holdId: place.id });
+      const located = await locate('held', input);
+      if (located.node === null) return own.outline(located.id);
+      const answer = await queryOwner(located, { ask: 'outline', holdId: located.id });
       if (!('outline' in answer)) throw new Error('unexpected response type');
       return answer.outline;
     },
@@ -174,17 +176,17 @@ export function clusterQueue(
           (error: Error) => ({ id, problem: error.message }),
         );
       };
-      const ends: ActEnd[] = [];
+      const results: ActEnd[] = [];
       const open = [...new Set(ids)];
       while (open.length > 0)
-        ends.push(...(await Promise.all(open.splice(0, ACTION_CONCURRENCY).map(actOn))));
-      return ends;
+        results.push(...(await Promise.all(open.splice(0, ACTION_CONCURRENCY).map(actOn))));
+      return results;
     },
   };
 }
 
 /** Returns null for a missing or incompatible response. */
-function readAnswer(text: string | null): QueueResponse | null {
+function parseResponse(text: string | null): QueueResponse | null {
   try {
     return text === null ? null : queueResponseSchema.parse(JSON.parse(text));
   } catch {
@@ -197,11 +199,11 @@ function readAnswer(text: string | null): QueueResponse | null {
  * of a request.
  */
 export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueService {
-  function guarded<T>(act: string, given: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
+  function guarded<T>(act: string, ids: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
     const releases = act === 'release' || act === 'pastRule';
     // Use the read model only, so that messages can be released while the ledger is down.
     if (!releases || !deps.models.approvals.isDemandedFor('release-held-mail')) return run();
-    const mails = [...new Set(given)].sort().join(', ');
+    const mails = [...new Set(ids)].sort().join(', ');
     const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: mails };
     return withApproval(deps, { act: 'release-held-mail', about }, by, run);
   }

@@ -10,7 +10,7 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { fitting, resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
@@ -145,12 +145,12 @@ const partOf = (mail: ListedMessage): QueuedPart => ({
 export function localQueue(
   deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
-    readonly looks: QuarantineClient;
+    readonly quarantine: QuarantineClient;
     readonly traces: LocalTraces;
   },
 ): LocalQueue {
   const { layout, log } = deps;
-  const spoolPorts = { ...deps, protect: deps.looks };
+  const spoolPorts = { ...deps, protect: deps.quarantine };
   const spool = spooledMessages(spoolPorts);
 
   /** The spool is read first, so that a message that moves on meanwhile is not missed. */
@@ -166,8 +166,8 @@ export function localQueue(
 
   /** A full ID is looked up directly, without reading the whole quarantine. */
   function heldParts(input: string): (HeldRow & { id: string; isInQueue?: true })[] {
-    const whole = heldRow(layout, input);
-    if (whole) return [{ ...whole, id: whole.holdId }];
+    const exact = heldRow(layout, input);
+    if (exact) return [{ ...exact, id: exact.holdId }];
     return [
       ...heldRows(layout).map((row) => ({ ...row, id: row.holdId })),
       ...undeliverableRows(layout).map((row) => ({ ...row, id: row.holdId, isInQueue: true as const })),
@@ -175,13 +175,13 @@ export function localQueue(
   }
 
   /** Destructive commands are rejected while they cannot be recorded. */
-  async function needWritableLog(): Promise<void> {
+  async function requireWritableLog(): Promise<void> {
     const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
     if (!writable) throw new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${reason}`);
   }
 
   /** Records an action that has already run and must appear in the audit log. */
-  async function recordedAfterwards(record: () => Promise<unknown>, id: string, by: Actor): Promise<void> {
+  async function recordAfterwards(record: () => Promise<unknown>, id: string, by: Actor): Promise<void> {
     try {
       await record();
     } catch (error) {
@@ -194,7 +194,7 @@ export function localQueue(
     }
   }
 
-  async function recorded(
+  async function recordAction(
     type: MailAct['type'],
     { id, sender, recipients }: Pick<QueuedPart, 'id' | 'sender' | 'recipients'>,
     by: Actor,
@@ -207,12 +207,12 @@ export function localQueue(
   }
 
   /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
-  async function recordedIfPossible(...given: Parameters<typeof recorded>): Promise<void> {
-    const [type, { id }, by] = given;
-    await unlessClosed(() => recorded(...given), type, id, by);
+  async function recordIfPossible(...args: Parameters<typeof recordAction>): Promise<void> {
+    const [type, { id }, by] = args;
+    await tryRecording(() => recordAction(...args), type, id, by);
   }
 
-  async function unlessClosed(
+  async function tryRecording(
     record: () => Promise<unknown>,
     type: string,
     id: string,
@@ -238,17 +238,17 @@ export function localQueue(
     if (act === 'giveBack' && part.sender === null && part.recipients.length > 0)
       throw new AdminRefusal(...NOT_DONE['no-sender']);
     const isFinal = act === 'remove' || act === 'giveBack';
-    const record = (): Promise<unknown> => (isFinal ? recorded : recordedIfPossible)(EVENTS[act], part, by);
+    const record = (): Promise<unknown> => (isFinal ? recordAction : recordIfPossible)(EVENTS[act], part, by);
     let outcome: Outcome;
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
-      if (isFinal) await needWritableLog();
+      if (isFinal) await requireWritableLog();
       outcome = await applyToSpooled(spoolPorts, spooled, { act, text }, by);
-      if (outcome === 'done' || outcome === 'saved') await recordedAfterwards(record, part.id, by);
+      if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, by);
     } else {
       await record();
-      const given = { queueId: part.id, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
-      const result = await runQueueCommand(layout, { command: COMMANDS[act], ...given }, Date.now());
+      const args = { queueId: part.id, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+      const result = await runQueueCommand(layout, { command: COMMANDS[act], ...args }, Date.now());
       outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
     }
     // A message that left just before `retry` got what the operator wanted.
@@ -260,10 +260,10 @@ export function localQueue(
     const { act, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
     const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
-    const given = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+    const args = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
     const result = await runQueueCommand(
       layout,
-      { command: 'each', act: COMMANDS[act], ...given },
+      { command: 'each', act: COMMANDS[act], ...args },
       Date.now(),
     );
     return result && sumOf([spooled, result]);
@@ -283,7 +283,7 @@ export function localQueue(
         by,
       );
     if (act === 'remove' || act === 'giveBack') await record();
-    else await unlessClosed(record, act, domain, by);
+    else await tryRecording(record, act, domain, by);
   }
 
   async function actOnHeld(
@@ -299,16 +299,16 @@ export function localQueue(
         ? undefined
         : { end: act === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
     }
-    const askedAtMs = Date.now();
+    const requestedAtMs = Date.now();
     switch (act) {
       case 'release':
-        await recordedIfPossible('HeldMailReleased', part, by);
-        ask(part, { pastRule: null });
+        await recordIfPossible('HeldMailReleased', part, by);
+        release(part, { pastRule: null });
         break;
       case 'pastRule':
         if (part.rule === null) throw new AdminRefusal('not-allowed', NO_RULE);
-        await recorded('HeldMailReleased', part, by, part.rule);
-        ask(part, { pastRule: part.rule });
+        await recordAction('HeldMailReleased', part, by, part.rule);
+        release(part, { pastRule: part.rule });
         break;
       case 'sendBack':
         if (part.kind === 'damaged')
@@ -318,11 +318,11 @@ export function localQueue(
           );
         if (part.sender === '')
           throw new AdminRefusal('not-allowed', 'This message has no sender to bounce it to.');
-        await recorded('HeldMailReturned', part, by);
-        ask(part, { pastRule: null, sendBack: { text } });
+        await recordAction('HeldMailReturned', part, by);
+        release(part, { pastRule: null, sendBack: { text } });
         break;
       case 'drop':
-        await recorded('HeldMailDropped', part, by);
+        await recordAction('HeldMailDropped', part, by);
         if (!dropHeld(layout, part.holdId))
           throw new AdminRefusal(
             'conflict',
@@ -334,11 +334,11 @@ export function localQueue(
     const { actor, reason, atMs } = by;
     const record = { event: 'acted', act: ACTED[act], atMs, spoolId, holdId, recipients, by: actor, reason };
     deps.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
-    return act === 'drop' ? undefined : releaseOutcome(deps, part, askedAtMs);
+    return act === 'drop' ? undefined : releaseOutcome(deps, part, requestedAtMs);
   }
 
   /** `protect` picks the request up within a second. */
-  function ask({ holdId }: HeldRow, request: ReleaseRequest): void {
+  function release({ holdId }: HeldRow, request: ReleaseRequest): void {
     if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
   }
 
@@ -363,7 +363,7 @@ export function localQueue(
     held: () => [...heldRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
     candidates(where, input) {
       const all: LocalQueueList[] = where === 'held' ? heldParts(input) : queued();
-      return fitting(input, all).map(({ id, recipients }) => ({ id, recipients }));
+      return matchShortId(input, all).map(({ id, recipients }) => ({ id, recipients }));
     },
     async outline(input) {
       const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_HELD);
@@ -372,8 +372,8 @@ export function localQueue(
           'not-allowed',
           'This message has already been processed, so its structure cannot be shown.',
         );
-      return deps.looks.outline(holdId).catch((error: Error) => {
-        throw error instanceof IpcError ? lookRefusal(error) : error;
+      return deps.quarantine.outline(holdId).catch((error: Error) => {
+        throw error instanceof IpcError ? outlineRefusal(error) : error;
       });
     },
     act: (request, by) =>
@@ -381,7 +381,7 @@ export function localQueue(
   };
 }
 
-function lookRefusal(error: IpcError): Error {
+function outlineRefusal(error: IpcError): Error {
   if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_HELD);
   if (error.code === 'unreadable')
     return new AdminRefusal('malformed', `The structure of this message cannot be read: ${error.message}`);

@@ -12,7 +12,7 @@ export const CURSOR_CHARS_MAX = 500; // Text, time and the longest ID.
 /** `field` is the row field to sort by. */
 export type CursorOf<Row> = (row: Row, field: string) => string;
 
-function place(text: string | undefined, atMs: number, id: string): string {
+function buildCursor(text: string | undefined, atMs: number, id: string): string {
   const first = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
   return `${first} ${String(Math.floor(atMs)).padStart(TIME_DIGITS, '0')} ${id}`;
 }
@@ -20,17 +20,17 @@ function place(text: string | undefined, atMs: number, id: string): string {
 export const queuedCursor: CursorOf<QueuedRow> = (
   { sender, waiting, lastAnswer, queuedAtMs, queueId },
   field,
-) => place({ sender, recipients: waiting[0], lastAnswer }[field], queuedAtMs, queueId);
+) => buildCursor({ sender, recipients: waiting[0], lastAnswer }[field], queuedAtMs, queueId);
 
 export const heldCursor: CursorOf<HeldRow> = (
   { sender, recipients, rule, reason, heldAtMs, holdId },
   field,
-) => place({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
+) => buildCursor({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
 
 /** `hasMore` says that further rows exist beyond those in `all`. */
 export function pageAfterCursor<Row>(
   all: readonly Row[],
-  placeOf: CursorOf<NoInfer<Row>>,
+  cursorOf: CursorOf<NoInfer<Row>>,
   { order = '', after, limit }: CursorRequest,
   hasMore = false,
 ): WaitingPage<Row> {
@@ -38,7 +38,7 @@ export function pageAfterCursor<Row>(
   const compare = (a: string, b: string): number => (a < b ? -sign : sign * Number(a > b));
   const field = order.replace(/^-/, '');
   const rest = all
-    .map((row) => ({ row, at: placeOf(row, field) }))
+    .map((row) => ({ row, at: cursorOf(row, field) }))
     .filter(({ at }) => !after || compare(at, after) > 0)
     .sort((a, b) => compare(a.at, b.at));
   const page = rest.slice(0, limit);
@@ -55,12 +55,12 @@ export interface NamedList<List> {
 /** Merges the same page from several gateways. */
 export function mergePages<Row>(
   lists: readonly NamedList<WaitingPage<Row>>[],
-  placeOf: CursorOf<Row>,
+  cursorOf: CursorOf<Row>,
   request: CursorRequest,
 ): WaitingPage<Row & { readonly gateway: string }> {
   return pageAfterCursor(
     lists.flatMap(({ name, list }) => list.rows.map((row) => ({ ...row, gateway: name }))),
-    placeOf,
+    cursorOf,
     request,
     lists.some(({ list }) => list.next !== null),
   );

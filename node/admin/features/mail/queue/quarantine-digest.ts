@@ -29,10 +29,10 @@ export function digestService(deps: ServiceDeps): DigestService {
   return {
     digest: async () => (await stateOf(deps)).settings,
     async setDigest(settings, by) {
-      const strangers = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
+      const external = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
-      if (strangers.length > 0)
-        throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${strangers.join(', ')}.`);
+      if (external.length > 0)
+        throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${external.join(', ')}.`);
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
       const command = { type: 'SetHeldDigest' as const, settings, setAt, at: by.atMs };
       await perform(deps, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
@@ -73,13 +73,13 @@ export function digestJob(deps: DigestDeps): () => Promise<void> {
     const now = wallTime(nowMs(), state.settings.zone);
     if (now.day === emptyDay || !isDigestDue(state, now)) return;
     const held = await deps.queue.heldEverywhere(heldQuerySchema.parse({ limit: LISTED_MAX }));
-    if (held.total > 0) await tell(deps, state.settings, now.day, held);
+    if (held.total > 0) await sendDigest(deps, state.settings, now.day, held);
     // An unreachable gateway may have quarantined messages, so try again later.
     else if (held.silent.length === 0) emptyDay = now.day;
   };
 }
 
-async function tell(
+async function sendDigest(
   deps: DigestDeps,
   settings: DigestSettings,
   day: string,

@@ -16,7 +16,7 @@ import type {
 } from './queue-types.ts';
 
 const DOMAINS_MAX = 1_000; // Those with the most messages; a search finds the rest.
-const EARLIER_DOMAINS_MAX = 200; // Earlier versions truncate the list here without saying so.
+const LEGACY_DOMAINS_MAX = 200; // Earlier versions truncate the list here without saying so.
 
 export const ANY_QUEUED: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
@@ -74,15 +74,15 @@ export const waitingIn = (state: ListedMessage): string[] =>
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** `example.org`, or `.example.org` to include subdomains. */
-function inDomain(written: string): (domain: string) => boolean {
-  const wanted = written.toLowerCase().replace(/^[.@]+/, '');
-  const isTree = written.startsWith('.');
-  return (domain) => domain === wanted || (isTree && domain.endsWith(`.${wanted}`));
+function inDomain(pattern: string): (domain: string) => boolean {
+  const wanted = pattern.toLowerCase().replace(/^[.@]+/, '');
+  const includesSubdomains = pattern.startsWith('.');
+  return (domain) => domain === wanted || (includesSubdomains && domain.endsWith(`.${wanted}`));
 }
 
-export function isAddressIn(written: string): (address: string) => boolean {
-  const isMeant = inDomain(written);
-  return (address) => isMeant(domainOf(address));
+export function isAddressIn(pattern: string): (address: string) => boolean {
+  const isSelected = inDomain(pattern);
+  return (address) => isSelected(domainOf(address));
 }
 
 export function queuedList(
@@ -92,14 +92,14 @@ export function queuedList(
 ): QueuedList {
   const { described, undescribed } = listQueue(layout);
   const { search, domain, sender, state: wanted } = query;
-  const isMeant = domain === '' ? () => true : inDomain(domain);
+  const isSelected = domain === '' ? () => true : inDomain(domain);
   const words = search.split(/\s+/).filter(Boolean);
   const domains = new Map<string, { -readonly [K in keyof DomainQueue]: DomainQueue[K] }>();
   const rows: QueuedRow[] = [];
   for (const state of withSpooled(described, spooled)) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
     const waiting = waitingIn(state);
-    const resolved = new Set(waiting.map(domainOf).filter(isMeant));
+    const resolved = new Set(waiting.map(domainOf).filter(isSelected));
     if (domain !== '' && resolved.size === 0) continue;
     if (!matches(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer } = state;
@@ -120,12 +120,12 @@ export function queuedList(
   return {
     ...pageAfterCursor(rows, queuedCursor, query),
     total: rows.length,
-    ...mostFirst([...domains.values()]),
+    ...topDomains([...domains.values()]),
     fresh: undescribed.length,
   };
 }
 
-const mostFirst = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMoreDomains'> => ({
+const topDomains = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMoreDomains'> => ({
   domains: domains.sort((a, b) => b.mails - a.mails || a.oldestMs - b.oldestMs).slice(0, DOMAINS_MAX),
   hasMoreDomains: domains.length > DOMAINS_MAX,
 });
@@ -143,19 +143,19 @@ export function mergeQueueLists(
     lists.flatMap(({ list }) => list.domains),
     ({ domain }) => domain,
   );
-  const { domains, hasMoreDomains } = mostFirst([...same.values()].map((all) => all.reduce(joined)));
+  const { domains, hasMoreDomains } = topDomains([...same.values()].map((all) => all.reduce(mergeDomains)));
   return {
     ...mergePages(lists, queuedCursor, request),
     total: sum((list) => list.total),
     domains,
     hasMoreDomains:
       hasMoreDomains ||
-      lists.some(({ list }) => list.hasMoreDomains ?? list.domains.length >= EARLIER_DOMAINS_MAX),
+      lists.some(({ list }) => list.hasMoreDomains ?? list.domains.length >= LEGACY_DOMAINS_MAX),
     fresh: sum((list) => list.fresh),
   };
 }
 
-const joined = (a: DomainQueue, b: DomainQueue): DomainQueue => ({
+const mergeDomains = (a: DomainQueue, b: DomainQueue): DomainQueue => ({
   domain: a.domain,
   mails: a.mails + b.mails,
   stopped: a.stopped + b.stopped,

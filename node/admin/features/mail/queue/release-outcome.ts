@@ -27,24 +27,24 @@ interface OutcomePorts {
 export async function releaseOutcome(
   ports: OutcomePorts,
   part: Part,
-  askedAtMs: number,
+  requestedAtMs: number,
   timeoutMs = TIMEOUT_MS,
 ): Promise<ReleaseOutcome> {
   const deadlineMs = performance.now() + timeoutMs;
   while (performance.now() < deadlineMs) {
     await wait(POLL_MS);
     if (isBeingReleased(ports.layout, part.holdId)) continue;
-    const outcome = await decided(ports, part, askedAtMs);
+    const outcome = await findOutcome(ports, part, requestedAtMs);
     if (outcome !== null) return outcome;
   }
   return { end: 'pending', rule: null, why: '' };
 }
 
 /** Returns null while the trace does not have the new decision. */
-async function decided(
+async function findOutcome(
   { layout, traces }: OutcomePorts,
   { holdId, spoolId, recipients }: Part,
-  askedAtMs: number,
+  requestedAtMs: number,
 ): Promise<ReleaseOutcome | null> {
   const addresses = new Set(recipients);
   const quarantined = ({ rule, reason }: HeldRow): ReleaseOutcome => ({
@@ -58,7 +58,7 @@ async function decided(
   const { sources } = await traces.answer({ ask: 'parts', spoolIds: [spoolId] });
   const decision = sources.find(({ of }) => of === null)?.mails[0]?.parts.decided;
   const results = decision?.recipients.filter(
-    ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= askedAtMs,
+    ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= requestedAtMs,
   );
   if (results?.some(({ end }) => end === 'hold')) {
     const some = heldRows(layout).find(

@@ -11,14 +11,14 @@ export async function serveQueueRequest(own: LocalQueue, request: unknown): Prom
   const query = queueRequestSchema.safeParse(request);
   if (!query.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
   try {
-    return await answer(own, query.data);
+    return await dispatch(own, query.data);
   } catch (error) {
     if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
     throw error;
   }
 }
 
-async function answer(own: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
+async function dispatch(own: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
   switch (query.ask) {
     case 'held':
       return { held: filterHeldRows(own.held(), query.question) };

@@ -30,7 +30,7 @@ export interface SpooledCommandPorts {
 
 type Command = Omit<DomainActionRequest, 'domain'>;
 
-const called = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
+const withTimeout = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
   Promise.race([call.catch(() => 'failed' as const), wait(RESPONSE_MS, 'failed' as const, { ref: false })]);
 
 export async function applyToSpooled(
@@ -43,7 +43,7 @@ export async function applyToSpooled(
   const { spoolId } = mail;
   const recipients = waitingIn(mail);
   const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
-  const traced = (done: HeldActRecord['act']): CommandOutcome => {
+  const traceAction = (done: HeldActRecord['act']): CommandOutcome => {
     const record = {
       act: done,
       atMs: Date.now(),
@@ -57,16 +57,17 @@ export async function applyToSpooled(
     return 'done';
   };
   const withdraw = (how: 'delete' | 'hold') =>
-    called(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
+    withTimeout(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
 
   if (act === 'retry' || act === 'resume') {
-    if (mail.held) return requestRelease(layout, holdId, { pastRule: null }) ? traced('released') : 'busy';
-    return (await called(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
+    if (mail.held)
+      return requestRelease(layout, holdId, { pastRule: null }) ? traceAction('released') : 'busy';
+    return (await withTimeout(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
   if (act === 'remove') {
     const end = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');
     if (end === 'failed') return 'not-running';
-    return end ? traced('dropped') : 'busy';
+    return end ? traceAction('dropped') : 'busy';
   }
   if (act === 'giveBack' && !mail.mayBounce) return 'no-sender';
   if (mail.held && isBeingReleased(layout, holdId)) return 'busy';
@@ -74,10 +75,10 @@ export async function applyToSpooled(
   if (end !== true) return end === false ? 'busy' : 'not-running';
   if (act === 'stop') return 'done';
 
-  const askedAtMs = Date.now();
+  const requestedAtMs = Date.now();
   if (!requestRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
-  traced('returned');
-  const outcome = await releaseOutcome(ports, { holdId, spoolId, recipients }, askedAtMs, DOMAIN_MS);
+  traceAction('returned');
+  const outcome = await releaseOutcome(ports, { holdId, spoolId, recipients }, requestedAtMs, DOMAIN_MS);
   if (outcome.end === 'pending') return 'saved';
   return outcome.end === 'bounced' ? 'done' : 'no-sender';
 }
@@ -90,17 +91,17 @@ export async function applyToSpooledDomain(
   by: Actor,
 ): Promise<CommandResult> {
   const { act } = command;
-  const isMeant = isAddressIn(domain);
+  const isSelected = isAddressIn(domain);
   const isFinal = act === 'remove' || act === 'giveBack';
   const deadlineMs = performance.now() + DOMAIN_MS;
   const applyTo = async (mail: SpooledMessage): Promise<CommandOutcome> => {
     if (mail.recipients.length === 0) return 'unread';
-    if (isFinal && !waitingIn(mail).every(isMeant)) return 'mixed';
+    if (isFinal && !waitingIn(mail).every(isSelected)) return 'mixed';
     return performance.now() < deadlineMs ? applyToSpooled(ports, mail, command, by) : 'busy';
   };
   const resolved = mails.filter((mail) => {
     const isSkipped = (act === 'retry' && mail.held) || (act === 'resume' && !mail.held);
-    return !isSkipped && (mail.recipients.length === 0 || waitingIn(mail).some(isMeant));
+    return !isSkipped && (mail.recipients.length === 0 || waitingIn(mail).some(isSelected));
   });
   const result: CommandResult = {};
   for (let at = 0; at < resolved.length; at += BATCH_SIZE)

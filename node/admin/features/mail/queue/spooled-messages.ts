@@ -66,13 +66,13 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
     const { sources } = await traces.answer({ ask: 'parts', spoolIds: ids });
     const holds = Map.groupBy(heldMails(layout), ({ spoolId }) => spoolId);
     for (const { of, mails } of sources)
-      for (const { spoolId, parts: deps } of mails) {
-        const decided = of === null ? deps.decided : null;
-        const { sender } = deps.received ?? decided ?? {};
+      for (const { spoolId, parts } of mails) {
+        const decided = of === null ? parts.decided : null;
+        const { sender } = parts.received ?? decided ?? {};
         if (sender === undefined || envelopes.has(spoolId)) continue;
         const quarantined = new Set(holds.get(spoolId)?.flatMap(({ held }) => held?.recipients ?? []));
         const open = decided?.recipients.flatMap(({ end, recipient }) => (end === 'hold' ? [recipient] : []));
-        const recipients = (open ?? deps.received?.recipients ?? []).filter((to) => !quarantined.has(to));
+        const recipients = (open ?? parts.received?.recipients ?? []).filter((to) => !quarantined.has(to));
         envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
       }
     return envelopes;
@@ -101,7 +101,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
   }
 
   /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
-  async function withoutPassing(waits: ReadonlyMap<string, string>): Promise<string[]> {
+  async function idsAfterSettling(waits: ReadonlyMap<string, string>): Promise<string[]> {
     const isStillHere = (id: string): boolean => stampOf(id) !== undefined;
     const ids = spoolIds();
     const arrived = ids.filter(
@@ -120,7 +120,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );
       const stamps = new Map<string, number>();
-      for (const id of state?.isPaused === false ? await withoutPassing(waits) : spoolIds()) {
+      for (const id of state?.isPaused === false ? await idsAfterSettling(waits) : spoolIds()) {
         const stamp = stampOf(id);
         if (stamp !== undefined) stamps.set(id, stamp);
       }

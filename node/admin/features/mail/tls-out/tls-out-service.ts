@@ -114,7 +114,7 @@ async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const { settings, fetch } = deps;
   const spec = createRouter(settings.send.routes)(`postmaster@${domain}`, false);
   if (spec.way.kind === 'host') return routed(domain, spec, spec.way.host);
-  const dns = dnsBy(fetch);
+  const dns = resolverVia(fetch);
   const target = spec.way.domain;
   const policy = settings.send.mtaSts ? await policyOf(target, dns, deps) : null;
   const reports = await dns(`_smtp._tls.${target}`, 'TXT').then(textsIn, () => []);
@@ -135,8 +135,8 @@ async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const rules = { port: spec.port, policy, dns: validates ? dns : null };
   const hosts = await Promise.all(
     names.map(async (host) => {
-      const demand = await requirementAt(host, nextHop, rules).catch((error: Error) => error);
-      return authorizationUrl(host, demand, spec.tls);
+      const requirement = await requirementAt(host, nextHop, rules).catch((error: Error) => error);
+      return describeHost(host, requirement, spec.tls);
     }),
   );
   const open = hosts.filter(({ safety }) => safety !== 'closed');
@@ -152,11 +152,11 @@ function routed(domain: string, { port, tls }: DestinationSpec, host: string): W
 }
 
 /** Resolves through `fetch`, the process that has network access. */
-function dnsBy(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
+function resolverVia(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
   return async (name, type) => {
-    const end = await fetch.secureRecords({ name, type });
-    if (end.kind !== 'ok') throw new DnsFault(end.detail);
-    return end;
+    const result = await fetch.secureRecords({ name, type });
+    if (result.kind !== 'ok') throw new DnsFault(result.detail);
+    return result;
   };
 }
 
@@ -179,13 +179,13 @@ async function policyOf(
   dns: SecureDns,
   { fetch, layout, log }: RouteDeps,
 ): Promise<StsPolicy | null> {
-  const kept = openPolicyStore(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
+  const cached = openPolicyStore(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
   const id = await dns(`_mta-sts.${domain}`, 'TXT').then(
     ({ records }) => stsIdIn(records as string[][]),
     () => null,
   );
-  const now = id === null || id === kept?.id ? null : await publishedPolicy(domain, fetch);
-  const policy = now ?? kept;
+  const now = id === null || id === cached?.id ? null : await publishedPolicy(domain, fetch);
+  const policy = now ?? cached;
   return policy?.mode === 'none' ? null : policy;
 }
 
@@ -194,25 +194,31 @@ async function publishedPolicy(
   fetch: Pick<FetchPort, 'exchange'>,
 ): Promise<StsPolicy | null> {
   const url = `https://mta-sts.${domain}/.well-known/mta-sts.txt`;
-  const end = await fetch.exchange({ method: 'GET', url, headers: {}, redirects: 'none', ...POLICY_LIMITS });
-  if (end.kind !== 'ok' || end.status !== HTTP_OK) return null;
-  return /^text\/plain\b/i.test(end.headers['content-type']?.[0] ?? '')
-    ? parseStsPolicy(Buffer.from(end.bytes).toString())
+  const result = await fetch.exchange({
+    method: 'GET',
+    url,
+    headers: {},
+    redirects: 'none',
+    ...POLICY_LIMITS,
+  });
+  if (result.kind !== 'ok' || result.status !== HTTP_OK) return null;
+  return /^text\/plain\b/i.test(result.headers['content-type']?.[0] ?? '')
+    ? parseStsPolicy(Buffer.from(result.bytes).toString())
     : null;
 }
 
-function authorizationUrl(host: string, demand: TlsRequirement | Error | null, route: TlsLevel): HostWay {
-  if (demand === null || demand instanceof Error) {
-    const problem = demand?.message ?? "it is not listed in the domain's MTA-STS policy";
+function describeHost(host: string, requirement: TlsRequirement | Error | null, route: TlsLevel): HostWay {
+  if (requirement === null || requirement instanceof Error) {
+    const problem = requirement?.message ?? "it is not listed in the domain's MTA-STS policy";
     return { host, safety: 'closed', by: '', tlsa: [], problem };
   }
-  const level = levelFor(demand, route);
-  const proof = proofOf(demand, level);
+  const level = levelFor(requirement, route);
+  const proof = proofOf(requirement, level);
   return {
     host,
     safety: proof === null ? BY_LEVEL[level] : proof === 'certificate' ? 'named' : 'proven',
-    by: demand.kind === 'dane' ? 'dane' : proof === 'mta-sts' ? 'mta-sts' : '',
-    tlsa: demand.kind === 'dane' ? demand.records.map(textOf) : [],
+    by: requirement.kind === 'dane' ? 'dane' : proof === 'mta-sts' ? 'mta-sts' : '',
+    tlsa: requirement.kind === 'dane' ? requirement.records.map(textOf) : [],
     problem: '',
   };
 }
@@ -233,20 +239,20 @@ export type TlsOutService = ReturnType<typeof tlsOutService>;
 export function tlsOutService(deps: RouteDeps) {
   return {
     /** Queries DNS and the domain's web server, without connecting to a mail server. */
-    async check({ domain: written }: { domain: string }): Promise<WayCheck> {
+    async check({ domain: input }: { domain: string }): Promise<WayCheck> {
       // Accept a pasted address and use its domain.
-      const domain = domainToASCII(written.slice(written.lastIndexOf('@') + 1).trim()).toLowerCase();
+      const domain = domainToASCII(input.slice(input.lastIndexOf('@') + 1).trim()).toLowerCase();
       if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'This is not a domain name.');
       return checkRoute(domain, deps);
     },
     /** Based on the TLS reports that passed through this gateway. */
     async reported({ days }: { days: number }): Promise<readonly ReportedWay[]> {
       const reports = storedTlsReports(deps.layout, Date.now() - days * DAY_MS);
-      const ways = Map.groupBy(
+      const byDomain = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
         ({ policy }) => policy.domain,
       );
-      const all = [...ways].map(([domain, found]) => ({
+      const all = [...byDomain].map(([domain, found]) => ({
         ...summed(
           domain,
           found.map(({ policy }) => policy),

@@ -14,12 +14,12 @@ const POLL_MS_MIN = 250;
 export function alertsJob(
   { settings }: ProcessContext,
   monitor: AlertMonitor,
-  port: StatusService,
+  service: StatusService,
   flow: Pick<FlowTally, 'noteQueueAge'>,
 ): Job {
   const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   async function status(nowMs: number) {
-    const now = await port.status({ quietly: true });
+    const now = await service.status({ quietly: true });
     flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
     return allAlerts(now, nowMs);
   }

@@ -44,7 +44,7 @@ export type AlertsService = ReturnType<typeof alertsService>;
 
 export function alertsService(deps: AlarmsDeps) {
   const { models, alarmWatch } = deps;
-  function named(name: string): AlarmChannel {
+  function requireChannel(name: string): AlarmChannel {
     const channel = models.alarmChannels.all().find((item) => item.name === name);
     if (channel) return channel;
     throw new AdminRefusal(
@@ -74,12 +74,16 @@ export function alertsService(deps: AlarmsDeps) {
       );
     },
     async removeChannel(request: { name: string }, by: Actor) {
-      const command = { type: 'RemoveAlarmChannel', name: named(request.name).name, at: by.atMs } as const;
+      const command = {
+        type: 'RemoveAlarmChannel',
+        name: requireChannel(request.name).name,
+        at: by.atMs,
+      } as const;
       await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
     /** Sends from this gateway. `problem` is null on success. */
     test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
-      problem: await alarmWatch.test(named(name)),
+      problem: await alarmWatch.test(requireChannel(name)),
     }),
     /** Newest first. */
     history: async (): Promise<readonly PastAlarm[]> =>
@@ -97,16 +101,16 @@ async function destinationOf(
   const known = deps.models.alarmChannels.all().find((item) => item.name === name && item.kind === kind);
   if (secret !== undefined && kind !== 'webhook') throw malformed('Only a webhook has a secret.');
   if (trusted && kind !== 'webhook') throw malformed('Only a webhook takes a CA certificate.');
-  const given = {
+  const changes = {
     ...(secret !== undefined && { secret }),
     ...(trusted !== undefined && { trust: trustIn(trusted) }),
   };
   if (target === undefined) {
     if (known === undefined) throw malformed("Enter the channel's address.");
-    if (Object.keys(given).length === 0 || known.sealed === null) return known;
-    return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...given }, known);
+    if (Object.keys(changes).length === 0 || known.sealed === null) return known;
+    return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...changes }, known);
   }
-  if (kind === 'webhook') return sealedWebhook(deps, { url: target, secret: null, ...given }, known);
+  if (kind === 'webhook') return sealedWebhook(deps, { url: target, secret: null, ...changes }, known);
   if (kind === 'syslog') {
     // Unix sockets can be configured only by someone who can edit the host's files.
     if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };

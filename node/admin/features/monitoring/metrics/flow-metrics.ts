@@ -36,7 +36,7 @@ const COUNTERS: readonly Counter[] = [
     word: 'decided',
     labels: ['direction', 'protection', 'outcome'],
     usual: ['outgoing', 'incoming'].flatMap((direction) => [
-      ...LEFT_AS.map((way) => `decided ${direction} ${way} passed`),
+      ...LEFT_AS.map((protection) => `decided ${direction} ${protection} passed`),
       ...['held', 'returned'].map((outcome) => `decided ${direction} none ${outcome}`),
     ]),
   },

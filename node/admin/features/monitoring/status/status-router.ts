@@ -18,8 +18,8 @@ function withoutOwners(status: GatewayStatus): GatewayStatus {
 export const statusRouter = router({
   overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
     async ({ ctx }) => {
-      const whole = await ctx.services.status.status();
-      const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
+      const full = await ctx.services.status.status();
+      const status = ctx.caller?.procedures.has('certificates.list') ? full : withoutOwners(full);
       return { status, alarms: allAlerts(status, Date.now()), sessions: ctx.signIn.sessions.count() };
     },
   ),

@@ -28,7 +28,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { GatewayStatus, ProcessStatus, StatusService } from './status-types.ts';
 import { webmailHealth } from './webmail-health.ts';
 
-const AT_PORTS: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
+const LISTENING_PROCESSES: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
 
 export function statusService(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
@@ -37,21 +37,21 @@ export function statusService(
   const { settings, layout, ledger } = deps;
   const hsm = hsmConsole(layout);
   const summary = clusterSummary(deps, deps.cluster);
-  const endings = everySoOften(() => listExpiries(deps, Date.now(), 0));
-  const wrongFiles = everySoOften(() => invalidCertificateFiles(settings));
-  const firstEnds = everySoOften(() =>
+  const expiries = cached(() => listExpiries(deps, Date.now(), 0));
+  const invalidFiles = cached(() => invalidCertificateFiles(settings));
+  const firstExpiries = cached(() =>
     Object.fromEntries(
-      endings()
+      expiries()
         .toReversed()
         .map(({ what, endsAtMs }) => [what, endsAtMs]),
     ),
   );
   return {
-    async status(how): Promise<GatewayStatus> {
+    async status(options): Promise<GatewayStatus> {
       const names = PROCESS_NAMES.filter((name) => isWanted(name, settings, layout));
       const processes = await Promise.all(
         names.map(async (name): Promise<ProcessStatus> => {
-          const detail = await faultOf(name, how?.quietly ?? false);
+          const detail = await faultOf(name, options?.quietly ?? false);
           return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
         }),
       );
@@ -67,7 +67,7 @@ export function statusService(
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(deps), ...wrongFiles()],
+        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
         log: hasLedger ? await logStatus(deps) : null,
@@ -87,8 +87,8 @@ export function statusService(
         },
         line: withPdfWaits(readPipelineState(layout), held),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
-        ending: expiringSoon(endings(), Date.now()),
-        firstEndsMs: firstEnds(),
+        ending: expiringSoon(expiries(), Date.now()),
+        firstEndsMs: firstExpiries(),
         backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
         hasMailDomain: [...deps.models.people.domains()].length > 0,
         cloudDoubt: lastUnverified(layout, Date.now()),
@@ -113,7 +113,9 @@ export function statusService(
 
   async function faultOf(name: ProcessName, quietly: boolean): Promise<string> {
     const runs =
-      quietly && AT_PORTS.includes(name) ? isLocked(layout.root, name) : await isUp(name, settings, layout);
+      quietly && LISTENING_PROCESSES.includes(name)
+        ? isLocked(layout.root, name)
+        : await isUp(name, settings, layout);
     if (!runs) return 'does not answer';
     return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
@@ -136,13 +138,13 @@ export function statusService(
   }
 }
 
-const ENDINGS_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
+const CACHE_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
 
-function everySoOften<T>(look: () => T): () => T {
+function cached<T>(compute: () => T): () => T {
   let last: { readonly found: T; readonly atMs: number } | null = null;
   return () => {
-    if (last === null || performance.now() - last.atMs > ENDINGS_MS)
-      last = { found: look(), atMs: performance.now() };
+    if (last === null || performance.now() - last.atMs > CACHE_MS)
+      last = { found: compute(), atMs: performance.now() };
     return last.found;
   };
 }
@@ -157,13 +159,13 @@ const waitText = ({ why, isMailbox }: PdfWait): string =>
   PDF_WAITS[why](isMailbox ? 'a mailbox in webmail' : 'a PDF');
 
 /** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
-function withPdfWaits(line: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
+function withPdfWaits(pipeline: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
   const reasons = held.flatMap(({ held: mail }) => (mail?.pdfWait ? [waitText(mail.pdfWait)] : []));
   const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
   const waits = counts.flatMap(([reason, all = []]) =>
     reason === '' ? [] : [{ reason, mails: all.length }],
   );
-  return { ...line, waits: [...line.waits, ...waits] };
+  return { ...pipeline, waits: [...pipeline.waits, ...waits] };
 }
 
 /** `receive` reports this through a file, its only channel to this process. */

@@ -95,5 +95,5 @@ export interface GatewayStatus {
 
 export interface StatusService {
   /** With `quietly`, the gateway's own ports are not probed, since those connections would be counted and traced. */
-  status(how?: { readonly quietly: boolean }): Promise<GatewayStatus>;
+  status(options?: { readonly quietly: boolean }): Promise<GatewayStatus>;
 }

@@ -95,7 +95,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
     sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
     recipient: addressKey(addressOf(recipient)),
   });
-  const known = (names: PairAddresses): PairAddresses => {
+  const requirePair = (names: PairAddresses): PairAddresses => {
     const { sender, recipient } = namesOf(names);
     if (pdf.pair(sender, recipient).version > 0) return { sender, recipient };
     throw new AdminRefusal('unknown', 'There is no password for this pair.');
@@ -118,28 +118,28 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       { number, ...names }: PairAddresses & { number: number },
       by: Actor,
     ): Promise<{ readonly password: string }> {
-      const { sender, recipient } = known(names);
+      const { sender, recipient } = requirePair(names);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number, at: by.atMs } as const;
       const { version: showing } = await perform(deps, pdfPairDecider, stream, command, by);
-      const ask = deps.keys.showPdfPassword({ stream, showing });
-      const password = await ask.catch(throwRefusal);
+      const pending = deps.keys.showPdfPassword({ stream, showing });
+      const password = await pending.catch(throwRefusal);
       return { password };
     },
     /** The next PDF creates a new password. */
     async reset(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = known(names);
+      const { sender, recipient } = requirePair(names);
       const command = { type: 'VoidPdfPassword', by: 'operator', at: by.atMs } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     /** Sends the password to the sender again. */
     async resendNotice(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = known(names);
+      const { sender, recipient } = requirePair(names);
       const command = { type: 'AskPdfNotice', at: by.atMs } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     async unlock(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = known(names);
+      const { sender, recipient } = requirePair(names);
       const command = { type: 'UnlockPdfAccount', at: by.atMs } as const;
       await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },

@@ -80,7 +80,7 @@ export async function messageStatistics(
   traces: Pick<ClusterTraces, 'search'>,
   nowMs: number,
 ): Promise<MessageStatistics> {
-  const figures = { letters: 0, readWithinDay: 0, answered: 0 };
+  const statistics = { letters: 0, readWithinDay: 0, answered: 0 };
   const request = {
     search: '',
     state: null,
@@ -95,15 +95,15 @@ export async function messageStatistics(
       for (const marks of mailboxes) {
         // A reply implies that the message was read, even if no server reported that.
         const read = marks.find(({ act }) => act === 'read' || act === 'answered');
-        figures.letters += 1;
-        if (read && read.atMs - atMs <= DAY_MS) figures.readWithinDay += 1;
-        if (marks.some(({ act }) => act === 'answered')) figures.answered += 1;
+        statistics.letters += 1;
+        if (read && read.atMs - atMs <= DAY_MS) statistics.readWithinDay += 1;
+        if (marks.some(({ act }) => act === 'answered')) statistics.answered += 1;
       }
     }
     if (next === null) break;
     before = next;
   }
-  return figures;
+  return statistics;
 }
 
 const REFUSALS: Readonly<Record<Exclude<RecallResult, 'asked'>, string>> = {
@@ -192,13 +192,13 @@ export function webmailService(deps: WebmailDeps) {
         )
         .find(({ protection }) => protection === 'webmail');
       if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
-      const letter = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
-      const answer = await recallMessage(
+      const message = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
+      const result = await recallMessage(
         { ...deps, node: settings.node },
-        { ...letter, by: 'operator' },
+        { ...message, by: 'operator' },
         metaOf(by),
       ).catch(throwRefusal);
-      if (answer !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[answer]);
+      if (result !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[result]);
     },
     async servers(): Promise<readonly WebmailServerRow[]> {
       const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));

@@ -154,7 +154,7 @@ const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, string>> = {
   'another-key': "This file does not contain the root CA's private key.",
 };
 
-const waiting = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
+const toPendingRequest = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
   authorityId,
   pem: requestPem(fromBase64Url(request)),
 });
@@ -172,7 +172,8 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     return result.value;
   }
 
-  const isAway = (): boolean => [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
+  const isRootKeyOffline = (): boolean =>
+    [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
 
   return {
     /** The root comes first. */
@@ -182,15 +183,15 @@ export function authoritiesService(deps: AuthoritiesDeps) {
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
     async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
-      const made = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
+      const ids = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyAway() : toRefusal(error);
       });
       await awaitReadModels(deps);
-      return made;
+      return ids;
     },
     /** Exports the root's private key as PKCS#12 without removing it. May require four-eyes approval. */
     async saveKey({ password }: { password: string }, by: Actor): Promise<ExportedFile> {
-      if (isAway()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
+      if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
       const action = { act: 'take-root-key', about: {} } as const;
       return withApproval(deps, action, by, async () => {
         const bytes = await done(rootKey.save(password, metaOf(by)));
@@ -207,7 +208,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     },
     /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly WaitingRequest[]> =>
-      (await readIssuing({ ledger })).state.requests.map(waiting),
+      (await readIssuing({ ledger })).state.requests.map(toPendingRequest),
     /** Creates a CSR (PKCS#10, PEM) for a user's certificate from another CA. The issued certificate is imported afterwards. */
     async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
       const address = addressOf(request.address);
@@ -221,7 +222,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     },
     async requestAuthority(by: Actor): Promise<WaitingRequest> {
       const request = await authority.requestAuthority(metaOf(by)).catch(throwRefusal);
-      return waiting(request);
+      return toPendingRequest(request);
     },
     async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
       const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };

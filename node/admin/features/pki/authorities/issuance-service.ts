@@ -45,11 +45,11 @@ export type IssuanceService = ReturnType<typeof issuanceService>;
 
 export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
-  const stateNow = async (): Promise<Reissue> =>
+  const currentState = async (): Promise<Reissue> =>
     foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
-  const left = (scope: ReissuePlan['scope'], before: number): number =>
+  const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
     [...peopleToReissue(models, scope, before, issuedAt)].length;
-  const tell = (command: Parameters<typeof reissueDecider.decide>[0], by: Parameters<typeof perform>[4]) =>
+  const send = (command: Parameters<typeof reissueDecider.decide>[0], by: Parameters<typeof perform>[4]) =>
     perform(deps, reissueDecider, REISSUE_STREAM, command, by);
 
   return {
@@ -82,46 +82,47 @@ export function issuanceService(deps: ServiceDeps) {
     },
     /** The running or most recent reissue; null if there has been none. */
     async reissue(): Promise<ReissueProgress | null> {
-      const state = await stateNow();
-      return state.status === 'none' ? null : progressOf(state, left);
+      const state = await currentState();
+      return state.status === 'none' ? null : progressOf(state, countRemaining);
     },
     /** Number of users that a reissue would affect. */
-    countReissue: async ({ scope }: Pick<ReissuePlan, 'scope'>) => left(scope, Number.POSITIVE_INFINITY),
+    countReissue: async ({ scope }: Pick<ReissuePlan, 'scope'>) =>
+      countRemaining(scope, Number.POSITIVE_INFINITY),
     /** May require four-eyes approval. */
     async beginReissue(plan: ReissuePlan, by: Actor) {
       const { scope } = plan;
-      const { people: issues } = (await readIssuing({ ledger })).state;
-      if (scope.kind === 'authority' && scope.authorityId === issues) {
+      const { people: issuingCa } = (await readIssuing({ ledger })).state;
+      if (scope.kind === 'authority' && scope.authorityId === issuingCa) {
         throw new AdminRefusal(
           'not-allowed',
           'This CA would also issue the new certificates. Create a new issuing CA first.',
         );
       }
-      const people = left(scope, by.atMs);
+      const people = countRemaining(scope, by.atMs);
       if (people === 0) throw refusal('nobody-to-do');
-      const about = { scope: wordOf(scope), people: String(people) };
+      const about = { scope: scopeLabel(scope), people: String(people) };
       await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
-        tell({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
+        send({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
       );
     },
     async pauseReissue(by: Actor) {
-      await tell({ type: 'PauseReissue', after: 'operator', at: by.atMs }, by);
+      await send({ type: 'PauseReissue', after: 'operator', at: by.atMs }, by);
     },
     async resumeReissue({ perMinute }: { perMinute: number | null }, by: Actor) {
-      await tell({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
+      await send({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
     },
     /** Certificates already issued are kept; nothing further is revoked. */
     async cancelReissue(by: Actor) {
-      const state = await stateNow();
-      const done = state.status === 'none' ? 0 : progressOf(state, left).done;
-      await tell({ type: 'EndReissue', done, failed: [], cancelled: true, at: by.atMs }, by);
+      const state = await currentState();
+      const done = state.status === 'none' ? 0 : progressOf(state, countRemaining).done;
+      await send({ type: 'EndReissue', done, failed: [], cancelled: true, at: by.atMs }, by);
     },
   };
 }
 
 function progressOf(
   state: Exclude<Reissue, { status: 'none' }>,
-  left: (scope: ReissuePlan['scope'], before: number) => number,
+  countRemaining: (scope: ReissuePlan['scope'], before: number) => number,
 ): ReissueProgress {
   const { status, plan, people, begunAt } = state;
   const hasEnded = status === 'ended';
@@ -129,7 +130,7 @@ function progressOf(
     state: status,
     plan,
     people,
-    done: hasEnded ? state.done : Math.max(0, people - left(plan.scope, begunAt)),
+    done: hasEnded ? state.done : Math.max(0, people - countRemaining(plan.scope, begunAt)),
     begunAtMs: begunAt,
     endedAtMs: hasEnded ? state.endedAt : null,
     afterFirst: status === 'paused' && state.after === 'first-stage',
@@ -138,7 +139,7 @@ function progressOf(
   };
 }
 
-function wordOf(scope: ReissuePlan['scope']): string {
+function scopeLabel(scope: ReissuePlan['scope']): string {
   if (scope.kind === 'all') return '*';
   return scope.kind === 'domain' ? scope.domain : scope.authorityId;
 }

@@ -102,7 +102,7 @@ export function issuersService(deps: Deps) {
     if (identity === undefined) return issuerAt(domain, url)?.identity ?? null;
     if (identity === null) return null;
     const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
-    if (!belongTogether(certificate, identity)) {
+    if (!keyMatches(certificate, identity)) {
       const text = 'The file must contain a certificate and its unencrypted private key in PEM format.';
       throw new AdminRefusal('malformed', text);
     }
@@ -154,7 +154,7 @@ export function issuersService(deps: Deps) {
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
       const ports = { ...deps, seen: () => awaitReadModels(deps) };
-      const end = await requestFromIssuer(
+      const result = await requestFromIssuer(
         ports,
         caSettingsOf(deps.settings),
         issuer,
@@ -162,8 +162,8 @@ export function issuersService(deps: Deps) {
         metaOf(by),
       ).catch(throwRefusal);
       await awaitReadModels(deps);
-      if (end.kind !== 'not-possible') return end;
-      throw refusal(end.refusal === 'not-our-domain' ? 'not-ours' : end.refusal);
+      if (result.kind !== 'not-possible') return result;
+      throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
     },
   };
 }
@@ -171,12 +171,12 @@ export function issuersService(deps: Deps) {
 function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   const { domain, protocol, url, trust, user, account, identity } = issuer;
   const { issuers, requests } = models.externalIssuing;
-  const ofThis = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
-  const problems = ofThis.flatMap(([address, request]) => {
-    const why = whyNot(request);
+  const issuerRequests = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
+  const problems = issuerRequests.flatMap(([address, request]) => {
+    const why = problemOf(request);
     return why === '' ? [] : [{ address, why }];
   });
-  const isGood = (item: (typeof ofThis)[number][1]): boolean =>
+  const isValid = (item: (typeof issuerRequests)[number][1]): boolean =>
     item.status === 'answered' &&
     item.notAfter > nowMs() &&
     models.certificates.get(item.certificate)?.status === 'known';
@@ -188,22 +188,22 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     user: user?.name ?? null,
     contact: account?.contact ?? null,
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
-    issued: ofThis.filter(([, request]) => isGood(request)).length,
-    waiting: ofThis.filter(([, { status }]) => status === 'waiting').length,
+    issued: issuerRequests.filter(([, request]) => isValid(request)).length,
+    waiting: issuerRequests.filter(([, { status }]) => status === 'waiting').length,
     problems: problems.slice(0, PROBLEMS_SHOWN_MAX),
     ...(problems.length > PROBLEMS_SHOWN_MAX && { moreProblems: problems.length - PROBLEMS_SHOWN_MAX }),
   };
 }
 
 /** Empty if there is no problem. */
-function whyNot(request: ExternalRequest): string {
+function problemOf(request: ExternalRequest): string {
   if (!('why' in request)) return '';
   if (request.why !== '' || request.status !== 'waiting') return request.why;
   const problem = readOrder(request.resume)?.problem;
   return problem === undefined ? '' : `the address validation message was not accepted: ${problem}`;
 }
 
-function belongTogether(certificate: string, key: string): boolean {
+function keyMatches(certificate: string, key: string): boolean {
   try {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
   } catch {

@@ -33,25 +33,25 @@ export async function exportMany(
   nowMs: number,
 ): Promise<ExportedFile> {
   const wanted = search.toLowerCase().replace(/^@/, '');
-  const isMeant = (addresses: readonly string[]): boolean =>
+  const isSelected = (addresses: readonly string[]): boolean =>
     addresses.some((address) => address.toLowerCase().includes(wanted));
   const certificates: Uint8Array[] = [];
   for (const known of models.certificates.all()) {
     const { facts, status, trust } = known;
     if (kindOf(known) !== kind || status === 'revoked' || trust === 'distrusted' || facts.notAfter < nowMs)
       continue;
-    if (isMeant(facts.addresses) && !isOnlyInDirectory(known)) certificates.push(fromBase64Url(facts.der));
+    if (isSelected(facts.addresses) && !isOnlyInDirectory(known)) certificates.push(fromBase64Url(facts.der));
   }
   const keys = new Map<string, Uint8Array>();
-  const lasts = (end: number | null): boolean => end === null || end > nowMs;
+  const isUnexpired = (end: number | null): boolean => end === null || end > nowMs;
   if (kind === 'partner') {
     for (const { facts, status, fingerprint } of models.partnerKeys.all())
-      if (status === 'trusted' && lasts(facts.expiresAt) && isMeant(facts.addresses))
+      if (status === 'trusted' && isUnexpired(facts.expiresAt) && isSelected(facts.addresses))
         keys.set(fingerprint, fromBase64Url(facts.publicKey));
   } else {
     for (const { facts, status } of models.ownKeys.all())
       if (status === 'active' && facts.fingerprint !== undefined && facts.owner.kind === 'person')
-        if (isMeant([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
+        if (isSelected([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
   }
   const count = certificates.length + keys.size;
   if (count === 0) throw new AdminRefusal('unknown', 'No usable certificate or key matches.');

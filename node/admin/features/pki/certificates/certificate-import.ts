@@ -59,7 +59,7 @@ export async function importFile(
       ...(await importSmime(deps, opened, by)),
       ...(await importOpenPgp(deps, opened, by)),
     ];
-    refuseIfNothing(entries);
+    requireReadableEntry(entries);
     return { entries };
   } catch (error) {
     throw toRefusal(error as Error);
@@ -89,11 +89,11 @@ export async function previewFile(
     entries.push({ ...ownKey(name), ...(about ? { about } : {}) });
   }
   for (const key of opened.partnerKeys) entries.push(await previewPartnerKey(deps, key, atMs));
-  refuseIfNothing(entries);
+  requireReadableEntry(entries);
   return { entries };
 }
 
-function refuseIfNothing(entries: readonly ImportEntry[]): void {
+function requireReadableEntry(entries: readonly ImportEntry[]): void {
   if (entries.some((entry) => entry.what !== 'unreadable')) return;
   const why = entries.map(({ name, note }) => `${name}: ${note}`).join('; ');
   throw new AdminRefusal(
@@ -119,7 +119,7 @@ interface Opened {
 /** Rejects with `wrong-password` if the password decrypts none of the private keys. */
 async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): Promise<Opened> {
   const opened: Opened = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
-  let closed: unknown = null;
+  let passwordError: unknown = null;
   const attempt = async (name: string, open: () => Promise<void>): Promise<void> => {
     try {
       await open();
@@ -128,7 +128,7 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
       if (code !== 'wrong-password' && code !== 'malformed') throw error;
       if (code === 'malformed') opened.entries.push(unreadable(name, message));
       else {
-        closed ??= error;
+        passwordError ??= error;
         const note =
           'The password is incorrect for this entry. Import the file again with the correct password.';
         opened.entries.push(refusedKey(name, note));
@@ -172,8 +172,8 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
     }
   };
   for (const [index, part] of readKeyFile(bytes).entries()) await openPart(part, `private key ${index + 1}`);
-  if (closed && opened.smime.length + opened.ownOpenPgp.length === 0) {
-    if (password !== '') throw closed;
+  if (passwordError && opened.smime.length + opened.ownOpenPgp.length === 0) {
+    if (password !== '') throw passwordError;
     throw new AdminRefusal('wrong-password', 'This file is password-protected. Enter its password.');
   }
   return opened;
@@ -184,12 +184,12 @@ async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promis
   const certificates = bundle.flatMap((entry) => (entry.ok ? [entry.certificate] : []));
   const entries: ImportEntry[] = opened.smime.flatMap((file) => file.refused);
   const keyIds = new Map<string, string>();
-  const people = new Set<string>();
+  const users = new Set<string>();
   for (const key of opened.smime.flatMap((file) => file.keys)) {
     const imported = await importSmimeKey(deps, key, certificates, by);
     entries.push(imported.entry);
     if (imported.keyId) keyIds.set(imported.publicKeySha256, imported.keyId);
-    for (const address of imported.people) people.add(address);
+    for (const address of imported.people) users.add(address);
   }
   const done = new Set<string>();
   for (const [index, entry] of bundle.entries()) {
@@ -198,24 +198,24 @@ async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promis
       done.add(entry.certificate.sha256);
       const { publicKeySha256 } = entry.certificate;
       const ownKey = ownKeyFor(deps.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
-      if (ownKey) people.add(ownKey.address);
+      if (ownKey) users.add(ownKey.address);
       const keyId = keyIds.get(publicKeySha256) ?? ownKey?.keyId ?? null;
       entries.push(await importCertificate(deps, entry.certificate, keyId, by, index));
     }
   }
-  await assignKeys(deps, people, 'smime', by);
+  await assignKeys(deps, users, 'smime', by);
   return entries;
 }
 
 async function importOpenPgp(deps: ServiceDeps, opened: Opened, by: Actor): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
-  const people = new Set<string>();
+  const users = new Set<string>();
   for (const key of opened.ownOpenPgp) {
     const imported = await importOwnOpenPgp(deps, key, by);
     entries.push(imported.entry);
-    for (const address of imported.people) people.add(address);
+    for (const address of imported.people) users.add(address);
   }
-  await assignKeys(deps, people, 'openpgp', by);
+  await assignKeys(deps, users, 'openpgp', by);
   for (const [index, key] of opened.partnerKeys.entries()) {
     entries.push(await importPartnerKey(deps, key, by, index));
   }
@@ -224,13 +224,13 @@ async function importOpenPgp(deps: ServiceDeps, opened: Opened, by: Actor): Prom
 
 async function assignKeys(
   deps: ServiceDeps,
-  people: ReadonlySet<string>,
+  users: ReadonlySet<string>,
   technology: 'smime' | 'openpgp',
   by: Actor,
 ): Promise<void> {
-  if (people.size === 0) return;
+  if (users.size === 0) return;
   await awaitReadModels(deps);
-  for (const address of people) await assignBestKeys(deps, address, technology, by);
+  for (const address of users) await assignBestKeys(deps, address, technology, by);
 }
 
 const unreadable = (name: string, note: string): ImportEntry => ({

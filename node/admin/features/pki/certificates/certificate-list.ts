@@ -31,14 +31,14 @@ export async function listCertificates(
   deps: RowDeps,
 ): Promise<Page<CertificateRow>> {
   const { kind, technology } = request;
-  const finds = finder(request.search);
-  const found = new LastFound(request.order ? Infinity : (request.page + 1) * request.pageRows);
+  const isMatch = buildMatcher(request.search);
+  const found = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
     for (const all of [ownAuthorities(models), models.certificates.all()]) {
       for (const certificate of all) {
         if (kind !== null && kindOf(certificate) !== kind) continue;
         const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
-        if (finds(subject, addresses, sha256, issuer))
+        if (isMatch(subject, addresses, sha256, issuer))
           found.push({ certificate, address: addresses[0] ?? subject, notAfterMs: notAfter });
       }
     }
@@ -46,18 +46,18 @@ export async function listCertificates(
   if (technology !== 'smime' && (kind === null || kind === 'partner')) {
     for (const partnerKey of models.partnerKeys.all()) {
       const { userIds, addresses, expiresAt } = partnerKey.facts;
-      if (finds(userIds[0] ?? '', addresses, partnerKey.fingerprint))
+      if (isMatch(userIds[0] ?? '', addresses, partnerKey.fingerprint))
         found.push({ partnerKey, address: addresses[0] ?? '', notAfterMs: expiresAt });
     }
   }
   if (technology !== 'smime' && (kind === null || kind === 'own')) {
-    for (const ownKey of eachOnce(models.ownKeys.all())) {
+    for (const ownKey of uniqueKeys(models.ownKeys.all())) {
       const { fingerprint = '', owner } = ownKey.facts;
       const address = owner.kind === 'person' ? owner.address : '';
       const person = models.people.person(address);
       // The expiry of a key that is no longer in use is known only after parsing it.
       const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
-      if (finds(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
+      if (isMatch(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
     }
   }
   const { rows } = paginate(found.newestFirst(), request);
@@ -65,19 +65,19 @@ export async function listCertificates(
 }
 
 /** Keeps only the newest matches, as many as the requested page needs. */
-class LastFound {
-  readonly #most: number;
+class NewestMatches {
+  readonly #limit: number;
   #last: Entry[] = [];
   total = 0;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(limit: number) {
+    this.#limit = limit;
   }
 
   push(entry: Entry): void {
     this.total += 1;
     this.#last.push(entry);
-    if (this.#last.length > 2 * this.#most) this.#last = this.#last.slice(-this.#most);
+    if (this.#last.length > 2 * this.#limit) this.#last = this.#last.slice(-this.#limit);
   }
 
   newestFirst(): Entry[] {
@@ -90,10 +90,10 @@ function rowOf(entry: Entry, deps: RowDeps): Promise<CertificateRow> {
   return 'partnerKey' in entry ? partnerKeyRow(entry.partnerKey, deps) : ownKeyRow(entry.ownKey, deps);
 }
 
-type Finds = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;
+type Matcher = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;
 
 /** Every keystroke searches all names, so this copies no strings and tests each issuer only once. */
-function finder(search: string): Finds {
+function buildMatcher(search: string): Matcher {
   if (search === '') return () => true;
   const wanted = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
   const isHex = /^[0-9a-f]+$/i.test(search);
@@ -109,7 +109,7 @@ function finder(search: string): Finds {
 }
 
 /** Deduplicates OpenPGP keys: a key has one record per user and per renewal. */
-function eachOnce(keys: Iterable<OwnKey>): Iterable<OwnKey> {
+function uniqueKeys(keys: Iterable<OwnKey>): Iterable<OwnKey> {
   const shown = new Map<string, OwnKey>();
   for (const key of keys) {
     const id = key.facts.fingerprint;

@@ -30,18 +30,19 @@ export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kin
 
 export async function certificateRow(
   known: KnownCertificate,
-  { judge, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
+  { judge: validator, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = known;
   const isAuthority = facts.usages.includes('ca');
-  const inTime = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
-  const isToJudge = !isAuthority && trust !== 'distrusted' && status !== 'revoked' && inTime;
-  const word = isToJudge ? await soon(wordOf(known, judge), timeoutMs) : null;
-  const revoked = status === 'revoked' || word === 'revoked';
+  const isInValidityPeriod = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
+  const needsValidation =
+    !isAuthority && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
+  const validity = needsValidation ? await withTimeout(validate(known, validator), timeoutMs) : null;
+  const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
-  const isGood = origin === 'directory' ? isListed(known) : word === 'good';
+  const isGood = origin === 'directory' ? isListed(known) : validity === 'good';
   const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(known) : isGood);
-  const isBeingChecked = isToJudge && trust === 'by-path' && word === null;
+  const isBeingChecked = needsValidation && trust === 'by-path' && validity === null;
   const { publicKey } = readCertificate(fromBase64Url(facts.der));
   const id = `smime/${facts.sha256}`;
   return {
@@ -58,28 +59,28 @@ export async function certificateRow(
     notAfterMs: facts.notAfter,
     trust: trust === 'by-path' ? 'undecided' : trust,
     revoked,
-    usable: !revoked && inTime && trust !== 'distrusted' && isTrusted && !undecided.has(id),
+    usable: !revoked && isInValidityPeriod && trust !== 'distrusted' && isTrusted && !undecided.has(id),
     ...(isBeingChecked ? { isBeingChecked } : {}),
-    ...(isPast && isToJudge && origin !== 'own-ca' && { isRevocationUnknown: true }),
+    ...(isPast && needsValidation && origin !== 'own-ca' && { isRevocationUnknown: true }),
     origin: origin === 'signed-mail' ? 'mail' : origin,
   };
 }
 
 /** Validates the certificate. It is not used while its revocation status is unknown. */
-async function wordOf(
+async function validate(
   known: KnownCertificate,
-  judge: CertificateValidator,
+  validator: CertificateValidator,
 ): Promise<'good' | 'revoked' | 'not-trusted'> {
-  if (known.trust === 'by-path' && (await judge.mayEncrypt(known).catch(() => false))) return 'good';
-  return (await judge.isRevoked(known)) ? 'revoked' : 'not-trusted';
+  if (known.trust === 'by-path' && (await validator.mayEncrypt(known).catch(() => false))) return 'good';
+  return (await validator.isRevoked(known)) ? 'revoked' : 'not-trusted';
 }
 
 /** Resolves to null on timeout. */
-async function soon<T>(answer: Promise<T>, timeoutMs: number | undefined): Promise<T | null> {
-  if (timeoutMs === undefined) return answer;
+async function withTimeout<T>(work: Promise<T>, timeoutMs: number | undefined): Promise<T | null> {
+  if (timeoutMs === undefined) return work;
   const { promise, resolve } = Promise.withResolvers<null>();
   const timer = setTimeout(() => resolve(null), timeoutMs);
-  return Promise.race([answer, promise]).finally(() => clearTimeout(timer));
+  return Promise.race([work, promise]).finally(() => clearTimeout(timer));
 }
 
 interface KeyDetails {

@@ -65,7 +65,7 @@ export type CertificatesService = ReturnType<typeof certificatesService>;
 
 export function certificatesService(deps: CertificatesDeps) {
   const { models } = deps;
-  const rowParts = (): RowDeps => {
+  const rowDeps = (): RowDeps => {
     const nowMs = clockOf(deps);
     const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
     const isTrusted = (authority: KnownCertificate): boolean => isTrustedAuthority(models, authority);
@@ -84,8 +84,8 @@ export function certificatesService(deps: CertificatesDeps) {
   };
   return {
     list: (request: CertificateListRequest) =>
-      listCertificates(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
-    get: (id: string) => detailOf(deps, id, rowParts()),
+      listCertificates(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    get: (id: string) => detailOf(deps, id, rowDeps()),
     /** Previews an import without recording anything, so that fingerprints can be compared first. */
     look: (request: { fileName: string; bytes: Uint8Array; password: string }) =>
       previewFile(deps, request, clockOf(deps)),
@@ -102,7 +102,7 @@ export function certificatesService(deps: CertificatesDeps) {
     /** Exports a private key in its technology's format. The export is recorded and may require four-eyes approval. */
     exportPrivate: exportPrivateKey.bind(null, deps),
     conflicts: (request: PageRequest) =>
-      listConflicts(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
+      listConflicts(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /** Items that expire within `days` or expired recently, earliest first. `routine` includes those that renew automatically. */
     async endings({
       days,
@@ -153,7 +153,7 @@ export function certificatesService(deps: CertificatesDeps) {
     },
     async revoke({ id, reason }: { id: string; reason: RevocationReason }, by: Actor) {
       if (models.certificates.get(fingerprintOf(id))) {
-        await mustNotIssueNow(deps, fingerprintOf(id));
+        await requireNotIssuing(deps, fingerprintOf(id));
         const done = await deps.authority.revoke(fingerprintOf(id), reason, metaOf(by)).catch(throwRefusal);
         if (done.kind === 'refused') throw refusal(done.refusal);
         return awaitReadModels(deps);
@@ -182,7 +182,7 @@ export function certificatesService(deps: CertificatesDeps) {
 }
 
 /** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */
-async function mustNotIssueNow({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
+async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
   const { people, servers } = (await readIssuing({ ledger })).state;
@@ -193,26 +193,26 @@ async function mustNotIssueNow({ models, ledger }: CertificatesDeps, sha256: str
   );
 }
 
-const OF_OWN_OPENPGP = ['openpgp-secret', 'openpgp-revocation'] as const;
+const OWN_OPENPGP_FORMATS = ['openpgp-secret', 'openpgp-revocation'] as const;
 
 const fingerprintOf = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 async function detailOf(
   deps: CertificatesDeps,
   id: string,
-  rowParts: RowDeps,
+  rowDeps: RowDeps,
 ): Promise<CertificateDetail | null> {
   const { models } = deps;
   const known = findCertificate(models, fingerprintOf(id));
   if (known) {
-    const row = await certificateRow(known, rowParts);
+    const row = await certificateRow(known, rowDeps);
     const keyIds = known.facts.keyId === null ? [] : [known.facts.keyId];
     const history = await historyOf(deps, [certificateStream(known.facts.sha256), ...streamsOfKeys(keyIds)]);
     return {
       ...row,
       ...serialAndSubject(known),
       chain: chainOf(known, [...ownAuthorities(models), ...models.certificates.authorities()]),
-      problems: problemsOf(row, rowParts),
+      problems: problemsOf(row, rowDeps),
       revokedAtMs: known.revocation?.at ?? null,
       revocationReason: known.revocation?.reason ?? '',
       importedAtMs: history.at(-1)?.atMs ?? null,
@@ -229,7 +229,7 @@ async function detailOf(
   const partner = models.partnerKeys.get(fingerprintOf(id));
   const own = models.ownKeys.ofFingerprint(fingerprintOf(id));
   if (!partner && !own) return null;
-  const row = partner ? await partnerKeyRow(partner, rowParts) : own ? await ownKeyRow(own, rowParts) : null;
+  const row = partner ? await partnerKeyRow(partner, rowDeps) : own ? await ownKeyRow(own, rowDeps) : null;
   if (!row) return null;
   const keyIds = models.ownKeys.allOfFingerprint(fingerprintOf(id)).map(({ facts }) => facts.keyId);
   const streams = partner ? [partnerKeyStream(partner.fingerprint)] : streamsOfKeys(keyIds);
@@ -238,12 +238,12 @@ async function detailOf(
     serial: '',
     subject: row.name,
     chain: [],
-    problems: problemsOf(row, rowParts),
+    problems: problemsOf(row, rowDeps),
     revokedAtMs: null,
     revocationReason: '',
     importedAtMs: partner?.importedAtMs ?? own?.since ?? null,
     importedBy: partner?.importedBy ?? '',
-    exports: ['openpgp-armored', 'openpgp-binary', ...(own ? OF_OWN_OPENPGP : [])],
+    exports: ['openpgp-armored', 'openpgp-binary', ...(own ? OWN_OPENPGP_FORMATS : [])],
     abilities: [],
     reach: reachOf(models, row.id, row.addresses),
     history: await historyOf(deps, streams),

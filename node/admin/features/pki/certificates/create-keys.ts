@@ -32,7 +32,7 @@ export async function createKeys(
     throw new AdminRefusal('not-allowed', 'This address or domain is not in any of your mail domains.');
   const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
   const meta = { ...metaOf(by), requestId: randomUUID() };
-  const anew = { before: by.atMs, keepKeys: false };
+  const reissue = { before: by.atMs, keepKeys: false };
   let ids: string[];
   try {
     if (request.technology === 'openpgp') {
@@ -42,10 +42,7 @@ export async function createKeys(
       if (done.kind === 'refused') throw refusal(done.refusal);
       ids = [`openpgp/${done.fingerprint}`];
     } else {
-      const done = await deps.authority.enrol(
-        { address, name, ...(request.isAnew && { reissue: anew }) },
-        meta,
-      );
+      const done = await deps.authority.enrol({ address, name, ...(request.isAnew && { reissue }) }, meta);
       if (done.kind === 'refused') throw refusal(done.refusal);
       const { signature, encryption } = done.smime;
       // Domain keys are mainly for decryption, so list that certificate first.

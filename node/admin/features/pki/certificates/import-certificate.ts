@@ -26,7 +26,7 @@ export async function importCertificate(
   const base = entryOf(facts);
   const known = deps.models.certificates.get(facts.sha256);
   if (known) {
-    const { outcome, note } = await vouchFor(deps, known, by, index);
+    const { outcome, note } = await trustKnown(deps, known, by, index);
     return { ...base, outcome, note };
   }
   const command = {
@@ -64,7 +64,7 @@ function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'>
 }
 
 /** Importing a known certificate trusts it, unless an operator has distrusted it. */
-async function vouchFor(
+async function trustKnown(
   deps: ServiceDeps,
   { facts, status, trust, origin }: KnownCertificate,
   by: Actor,

@@ -6,10 +6,11 @@ export const formatDate = (ms: number): string => new Date(ms).toISOString().sli
 
 /** Describes the limitations of one of our OpenPGP keys, if any. */
 export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
-  if (!sign.can && !encrypt.can) return `It is used only to decrypt messages. ${whyNot('sign', sign)}`;
-  if (!sign.can) return `It can decrypt but not sign. ${whyNot('sign', sign)}`;
+  if (!sign.can && !encrypt.can)
+    return `It is used only to decrypt messages. ${explainInability('sign', sign)}`;
+  if (!sign.can) return `It can decrypt but not sign. ${explainInability('sign', sign)}`;
   if (!encrypt.can)
-    return `It can sign, but recipients cannot send encrypted replies. ${whyNot('encrypt', encrypt)}`;
+    return `It can sign, but recipients cannot send encrypted replies. ${explainInability('encrypt', encrypt)}`;
   return '';
 }
 
@@ -19,10 +20,10 @@ export function partnerKeyNote({ sign, encrypt }: KeyAbilities): string {
   const use = sign.can
     ? 'It is used to verify signatures, but not for encryption.'
     : 'It cannot be used for new mail.';
-  return `${use} ${whyNot('encrypt', encrypt)} Ask its owner for a newer one.`;
+  return `${use} ${explainInability('encrypt', encrypt)} Ask its owner for a newer one.`;
 }
 
-function whyNot(usage: 'sign' | 'encrypt', ability: Ability): string {
+function explainInability(usage: 'sign' | 'encrypt', ability: Ability): string {
   const part = usage === 'sign' ? 'signatures' : 'encryption';
   if (ability.can) return '';
   switch (ability.why) {

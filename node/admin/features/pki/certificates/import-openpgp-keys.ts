@@ -58,16 +58,16 @@ export async function importOwnOpenPgp(
     secretParts: made.secretParts,
     seal: (destination: Destination) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
   } as const;
-  const people: string[] = [];
+  const users: string[] = [];
   const notes: string[] = [];
   let isNew = false;
   for (const address of ours) {
     const recorded = await recordOwnKey(deps, source, address, by);
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
-    else people.push(address);
+    else users.push(address);
     isNew ||= recorded.isNew;
   }
-  if (people.length === 0) return refused(notes.join(' '));
+  if (users.length === 0) return refused(notes.join(' '));
   notes.push(ownKeyNote(abilities));
   if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: not in any of your mail domains.`);
   const entry: ImportEntry = {
@@ -77,7 +77,7 @@ export async function importOwnOpenPgp(
     note: notes.filter((note) => note !== '').join(' '),
     id: `openpgp/${made.fingerprint}`,
   };
-  return { entry, people };
+  return { entry, people: users };
 }
 
 const isElsewhere = (ability: Ability): boolean => !ability.can && ability.why === 'elsewhere';

@@ -16,11 +16,11 @@ import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts
 /** `input` is one transferable public key or a revocation. */
 export async function importPartnerKey(
   deps: ServiceDeps,
-  brought: Uint8Array | StandaloneRevocation,
+  input: Uint8Array | StandaloneRevocation,
   by: Actor,
   index: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(deps, brought, by.atMs);
+  const key = await keyToImport(deps, input, by.atMs);
   if (!('fingerprint' in key)) return key;
   const base = entryOf(key);
   if (isOurs(deps, key)) return { ...base, outcome: 'already-known', note: OUR_OWN };
@@ -61,10 +61,10 @@ export async function importPartnerKey(
 /** Describes a key without importing it. */
 export async function previewPartnerKey(
   deps: ServiceDeps,
-  brought: Uint8Array | StandaloneRevocation,
+  input: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(deps, brought, atMs);
+  const key = await keyToImport(deps, input, atMs);
   if (!('fingerprint' in key)) return key;
   if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', note: OUR_OWN };
   const known = deps.models.partnerKeys.get(key.fingerprint);
@@ -86,17 +86,17 @@ const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription)
 /** A revocation, or a copy without user IDs as served by key servers, is merged into the known key. */
 async function keyToImport(
   deps: ServiceDeps,
-  brought: Uint8Array | StandaloneRevocation,
+  input: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
-  if (!(brought instanceof Uint8Array)) return revokedKey(deps, brought, atMs);
-  const key = await describedKey(brought, atMs);
+  if (!(input instanceof Uint8Array)) return revokedKey(deps, input, atMs);
+  const key = await describedKey(input, atMs);
   const known =
     'fingerprint' in key && key.userIds.length === 0 && deps.models.partnerKeys.get(key.fingerprint);
   if (!known) return key;
   const { mergeKey: withNewerCopy } = await openPgpMerging();
-  const present = fromBase64Url(known.facts.publicKey);
-  return describedKey((await withNewerCopy(present, brought, atMs)) ?? present, atMs);
+  const stored = fromBase64Url(known.facts.publicKey);
+  return describedKey((await withNewerCopy(stored, input, atMs)) ?? stored, atMs);
 }
 
 async function revokedKey(
@@ -108,8 +108,8 @@ async function revokedKey(
   let note = 'It applies to a key that is not among the keys of external users.';
   for (const { fingerprint, facts } of models.partnerKeys.all()) {
     if (keyIdOf(fingerprint) !== keyId) continue;
-    const present = fromBase64Url(facts.publicKey);
-    const key = await describedKey((await withRevocation(present, packet, atMs)) ?? present, atMs);
+    const stored = fromBase64Url(facts.publicKey);
+    const key = await describedKey((await withRevocation(stored, packet, atMs)) ?? stored, atMs);
     if ('fingerprint' in key && key.status === 'revoked') return key;
     note = 'Its signature is not valid for the key that it names.';
   }

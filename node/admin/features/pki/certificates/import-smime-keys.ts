@@ -82,21 +82,21 @@ export async function importSmimeKey(
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
   const own = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
   const facts = own.map((certificate) => factsOfCertificate(certificate, null));
-  const none = (label: string, note: string): ImportedSmimeKey => ({
+  const rejected = (label: string, note: string): ImportedSmimeKey => ({
     entry: refusedKey(label, note),
     publicKeySha256,
     keyId: null,
     people: [],
   });
   if (facts.length === 0) {
-    return none(name, 'Its certificate is unknown. Import the certificate first, then this key again.');
+    return rejected(name, 'Its certificate is unknown. Import the certificate first, then this key again.');
   }
   const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
   if (addresses.length === 0)
-    return none(name, 'No certificate with an email address matches the private key.');
+    return rejected(name, 'No certificate with an email address matches the private key.');
   const ours = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const others = addresses.filter((address) => !ours.includes(address));
-  if (ours.length === 0) return none(addresses.join(', '), notOurs(others));
+  if (ours.length === 0) return rejected(addresses.join(', '), notOurs(others));
   const usages = new Set(facts.flatMap((f) => f.usages));
   const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
   const people: string[] = [];
@@ -110,10 +110,12 @@ export async function importSmimeKey(
     keyId ??= recorded.keyId;
     isNew ||= recorded.isNew;
   }
-  if (people.length === 0) return none(ours.join(', '), notes.join(' '));
-  const endsMs = Math.max(...facts.map((f) => f.notAfter));
-  if (endsMs < by.atMs)
-    notes.push(`Its certificate expired on ${formatDate(endsMs)}. It is used only to decrypt old messages.`);
+  if (people.length === 0) return rejected(ours.join(', '), notes.join(' '));
+  const expiresAtMs = Math.max(...facts.map((f) => f.notAfter));
+  if (expiresAtMs < by.atMs)
+    notes.push(
+      `Its certificate expired on ${formatDate(expiresAtMs)}. It is used only to decrypt old messages.`,
+    );
   else if (usage === 'sign') {
     notes.push(
       'It is used only for signing. Encrypted replies need a separate encryption key: import that too if you have not already.',

@@ -29,11 +29,11 @@ export async function recoverKeys(
   const chosen = all.filter(({ row }) => request.keyIds.includes(row.keyId));
   if (chosen.length === 0 || chosen.length < new Set(request.keyIds).size)
     throw new AdminRefusal('unknown', `Some of these keys were never decryption keys for ${address}.`);
-  const staying = chosen.find(({ row }) => staysInHsm(deps.models, row.keyId));
-  if (staying)
+  const hsmKey = chosen.find(({ row }) => staysInHsm(deps.models, row.keyId));
+  if (hsmKey)
     throw new AdminRefusal(
       'not-exportable',
-      `The key of ${staying.row.id} is stored in the HSM and cannot be exported.`,
+      `The key of ${hsmKey.row.id} is stored in the HSM and cannot be exported.`,
     );
   const keyIds = chosen.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: chosen.map(({ row }) => row.id).join(', ') };

@@ -58,8 +58,10 @@ function usedWith(
   };
 }
 
-const chosen = <V extends string>(wanted: V | 'rules' | undefined, before: V | undefined): V | undefined =>
-  wanted === 'rules' ? undefined : (wanted ?? before);
+const resolveChoice = <V extends string>(
+  wanted: V | 'rules' | undefined,
+  before: V | undefined,
+): V | undefined => (wanted === 'rules' ? undefined : (wanted ?? before));
 
 export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, by: Actor): Promise<void> {
   const address = targetOf(request.address);
@@ -79,8 +81,8 @@ export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, b
     profile: request.profile,
     capabilities,
     form: {
-      signForm: chosen(request.signForm, before?.signForm),
-      headers: chosen(request.headers, before?.headers),
+      signForm: resolveChoice(request.signForm, before?.signForm),
+      headers: resolveChoice(request.headers, before?.headers),
     },
     at: by.atMs,
   };

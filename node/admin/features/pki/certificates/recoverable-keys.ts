@@ -31,7 +31,7 @@ export async function recoverableKeys(deps: ServiceDeps, address: string): Promi
   const addOwn = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
     for (const item of smimeKeys(deps, owner)) await add(item, reach);
     for (const key of models.ownKeys.ofAddress(owner))
-      if (opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
+      if (isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
   };
   await addOwn(address, 'person');
   for (const [target, reach] of [
@@ -44,21 +44,22 @@ export async function recoverableKeys(deps: ServiceDeps, address: string): Promi
       for (const item of owners.flatMap((owner) => smimeKeys(deps, owner)))
         if (item.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(item, reach);
       const key = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
-      if (key && opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
+      if (key && isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
     }
   }
   await addOwn(domainKeysAddress(domain), 'domain');
   return [...found.values()];
 }
 
-const opensOpenPgp = ({ facts }: OwnKey): boolean => facts.technology === 'openpgp' && facts.usage !== 'sign';
+const isOpenPgpDecryptionKey = ({ facts }: OwnKey): boolean =>
+  facts.technology === 'openpgp' && facts.usage !== 'sign';
 
 /** A recertified key has several certificates. */
 function smimeKeys({ models }: ServiceDeps, address: string): Omit<FoundKey, 'row'>[] {
-  const opening = certifiedKeys(models, address).filter(({ certificate }) =>
+  const decrypting = certifiedKeys(models, address).filter(({ certificate }) =>
     certificate.facts.usages.includes('encrypt'),
   );
-  const byKey = Map.groupBy(opening, ({ key }) => key);
+  const byKey = Map.groupBy(decrypting, ({ key }) => key);
   return [...byKey].map(([key, pairs]) => ({
     key,
     certificates: pairs

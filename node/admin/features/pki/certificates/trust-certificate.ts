@@ -63,8 +63,8 @@ export async function trustPartnerKey(
   if (trust === 'distrusted' && (company === undefined || !isCertifiedBy(publicKey, company))) return;
   const certifier = await companyCertifier(deps, metaOf(by));
   if (!certifier) return;
-  const word = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
-  const certified = await certifiedKey(publicKey, certifier, word, by.atMs);
+  const certification = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
+  const certified = await certifiedKey(publicKey, certifier, certification, by.atMs);
   const command = {
     type: 'ImportPartnerKey',
     fingerprint,

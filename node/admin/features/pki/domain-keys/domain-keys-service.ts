@@ -48,10 +48,10 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
       by: Actor,
     ): Promise<string[]> {
       const address = domainOf(domain);
-      const present = models.people.person(domainKeysAddress(address))?.openPgp;
-      if (technology === 'openpgp' && present && models.ownKeys.get(present.keyId)?.status === 'active') {
-        await renewOwnKey(deps, present.fingerprint, by);
-        return [`openpgp/${present.fingerprint}`];
+      const current = models.people.person(domainKeysAddress(address))?.openPgp;
+      if (technology === 'openpgp' && current && models.ownKeys.get(current.keyId)?.status === 'active') {
+        await renewOwnKey(deps, current.fingerprint, by);
+        return [`openpgp/${current.fingerprint}`];
       }
       return createKeys(deps, { address, technology, isAnew: true }, by);
     },

@@ -17,9 +17,9 @@ import type { FoundHandles } from './hsm-keys-types.ts';
 
 const POLL_MS = 5_000;
 const RETRY_MS_MIN = 60_000;
-const AGAIN_MS_MAX = 24 * 3_600_000;
+const RETRY_MS_MAX = 24 * 3_600_000;
 /** The backoff limit for a key that no gateway can reach, because messages are waiting for it. */
-const UNREACHED_MS_MAX = 10 * 60_000;
+const UNREACHABLE_RETRY_MS_MAX = 10 * 60_000;
 /** A single key may be broken; this many failures in a row mean that the HSM is unreachable. */
 const FAILURES_MAX = 3;
 
@@ -29,7 +29,7 @@ interface HandleDeps {
   readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
 }
 
-interface Resident {
+interface HsmKey {
   readonly keyId: string;
   readonly resident: Residence;
 }
@@ -39,7 +39,7 @@ export interface HandleSearch {
    * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
    * errors from the event log and `keys`.
    */
-  look(which: 'due' | 'own' | 'all'): Promise<FoundHandles>;
+  check(which: 'due' | 'own' | 'all'): Promise<FoundHandles>;
 }
 
 type Outcome = 'kept' | keyof FoundHandles;
@@ -55,7 +55,7 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
     await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
   }
 
-  async function settle({ keyId, resident }: Resident, gateway: string): Promise<Outcome> {
+  async function reconcile({ keyId, resident }: HsmKey, gateway: string): Promise<Outcome> {
     const proof = await keys.proveHandle({ keyId });
     const [known, at] = [resident[gateway], nowMs()];
     if (proof.kind === 'proved') {
@@ -66,55 +66,55 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
       return uri === known ? 'kept' : 'added';
     }
     if (known !== undefined && proof.kind === 'unproved') return 'kept';
-    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), AGAIN_MS_MAX);
+    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
     missed.set(keyId, { atMs: at, waitMs });
     if (known === undefined) return 'lacking';
     await record(keyId, { type: 'WithdrawKeyHandle', gateway, at }, 'it no longer has a token with this key');
     return 'withdrawn';
   }
 
-  function isDue({ keyId, resident }: Resident): boolean {
+  function isDue({ keyId, resident }: HsmKey): boolean {
     const last = missed.get(keyId);
-    const waitMsMax = Object.keys(resident).length === 0 ? UNREACHED_MS_MAX : AGAIN_MS_MAX;
+    const waitMsMax = Object.keys(resident).length === 0 ? UNREACHABLE_RETRY_MS_MAX : RETRY_MS_MAX;
     return !last || nowMs() >= last.atMs + Math.min(last.waitMs, waitMsMax);
   }
 
   /** Records nothing. The newest handle is reconciled last, so that an interrupted round starts over. */
-  async function isInDoubt(newest: Resident | undefined, gateway: string): Promise<boolean> {
+  async function isInDoubt(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
     if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
     newestTriedMs = nowMs();
-    if (nowMs() >= allTriedMs + AGAIN_MS_MAX) return true;
+    if (nowMs() >= allTriedMs + RETRY_MS_MAX) return true;
     const proof = await keys.proveHandle({ keyId: newest.keyId });
     return proof.kind === 'proved' ? proof.uri !== newest.resident[gateway] : proof.kind === 'lacking';
   }
 
   return {
-    async look(which) {
+    async check(which) {
       const { node } = await ledger.identity();
-      const all: Resident[] = [];
+      const all: HsmKey[] = [];
       for (const { facts } of models.ownKeys.all())
         if (facts.resident) all.push({ keyId: facts.keyId, resident: facts.resident });
-      const isOwn = ({ resident }: Resident): boolean => Object.hasOwn(resident, node);
-      const triesOwn = which !== 'due' || (await isInDoubt(all.findLast(isOwn), node));
+      const isOwn = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
+      const checksOwn = which !== 'due' || (await isInDoubt(all.findLast(isOwn), node));
       const found = { added: 0, lacking: 0, withdrawn: 0 };
       const failures: unknown[] = [];
-      let inRow = 0;
+      let consecutiveFailures = 0;
       for (const key of all) {
-        if (isOwn(key) && !triesOwn) continue;
+        if (isOwn(key) && !checksOwn) continue;
         if (!isOwn(key) && (which === 'own' || (which === 'due' && !isDue(key)))) {
           found.lacking += 1;
           continue;
         }
         try {
-          const outcome = await settle(key, node);
+          const outcome = await reconcile(key, node);
           if (outcome !== 'kept') found[outcome] += 1;
-          inRow = 0;
+          consecutiveFailures = 0;
         } catch (error) {
           failures.push(error);
-          if (++inRow === FAILURES_MAX) throw error;
+          if (++consecutiveFailures === FAILURES_MAX) throw error;
         }
       }
-      if (triesOwn) allTriedMs = nowMs();
+      if (checksOwn) allTriedMs = nowMs();
       if (failures.length > 0) throw failures[0];
       return found;
     },
@@ -128,7 +128,7 @@ export function hsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 
   let isDone = false;
   async function run(): Promise<void> {
     if (isDone) return;
-    const { added, withdrawn } = await search.look(settings.hsm ? 'due' : 'own');
+    const { added, withdrawn } = await search.check(settings.hsm ? 'due' : 'own');
     if (added > 0) log.info({ keys: added }, 'the HSM contains keys of other gateways');
     if (withdrawn > 0)
       log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');

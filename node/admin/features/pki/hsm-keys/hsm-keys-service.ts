@@ -27,8 +27,8 @@ import type { FoundHandles, ResidentKeyRow, ResidentKeys } from './hsm-keys-type
 
 /** The HSM operation that each key type needs. A key that the token can generate but not use would stop mail. */
 type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;
-const SIGNS: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign' };
-const OPENS: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh' };
+const SIGNING_USES: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign' };
+const DECRYPTION_USES: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh' };
 
 export interface AlgorithmsInUse {
   readonly authorities: readonly KeyAlgorithm['type'][];
@@ -41,17 +41,18 @@ export function missingCapability(
   wanted: KeyResidence,
   { authorities, people }: AlgorithmsInUse,
 ): string | null {
-  const another = 'Choose another key type in the certificate profile, or keep these keys in the event log.';
-  const leave = 'Keep these keys in the event log.';
+  const changeKeyType =
+    'Choose another key type in the certificate profile, or keep these keys in the event log.';
+  const keepInLog = 'Keep these keys in the event log.';
   const needs = [
-    { kind: 'authorities', uses: authorities.map((type) => SIGNS[type]), way: leave },
-    { kind: 'signing', uses: people.map((type) => SIGNS[type]), way: another },
-    { kind: 'decryption', uses: people.map((type) => OPENS[type]), way: another },
-    { kind: 'dkim', uses: [SIGNS.rsa], way: leave },
+    { kind: 'authorities', uses: authorities.map((type) => SIGNING_USES[type]), advice: keepInLog },
+    { kind: 'signing', uses: people.map((type) => SIGNING_USES[type]), advice: changeKeyType },
+    { kind: 'decryption', uses: people.map((type) => DECRYPTION_USES[type]), advice: changeKeyType },
+    { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: keepInLog },
   ] as const;
-  for (const { kind, uses, way } of needs) {
+  for (const { kind, uses, advice } of needs) {
     const lack = wanted[kind] && lacks.find(({ use }) => uses.some((item) => item === use));
-    if (lack) return `The HSM lacks ${lack.mechanism}, which keys for ${kind} need. ${way}`;
+    if (lack) return `The HSM lacks ${lack.mechanism}, which keys for ${kind} need. ${advice}`;
   }
   return null;
 }
@@ -79,7 +80,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
     /** Searches this gateway's token for all HSM keys now, as the background job does periodically. */
     async find(): Promise<FoundHandles> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
-      const found = await handleSearch(deps, Date.now).look('all').catch(throwRefusal);
+      const found = await handleSearch(deps, Date.now).check('all').catch(throwRefusal);
       await awaitReadModels(deps);
       return found;
     },
@@ -89,7 +90,9 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);
       const lack =
-        wantsAny && hasHsm ? await lackFor(deps, { authorities, signing, decryption, dkim }) : null;
+        wantsAny && hasHsm
+          ? await findMissingCapability(deps, { authorities, signing, decryption, dkim })
+          : null;
       if (lack !== null) throw new AdminRefusal('not-allowed', lack);
       const choice = { authorities, signing, decryption, dkim, at: by.atMs };
       const command = { type: 'ChooseKeyResidence', ...choice } as const;
@@ -99,7 +102,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
 }
 
 /** A token that does not respond is assumed to lack nothing. */
-async function lackFor(deps: ServiceDeps, wanted: KeyResidence): Promise<string | null> {
+async function findMissingCapability(deps: ServiceDeps, wanted: KeyResidence): Promise<string | null> {
   const hsm = hsmConsole(deps.layout);
   const status = await hsm.status({}).catch(() => null);
   hsm.close();

@@ -14,7 +14,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { JobEntry } from './imports-types.ts';
 
 const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
-const KEPT_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
+const RETENTION_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
 
 const headSchema = z.object({ fileName: z.string(), startedAtMs: z.number() });
 
@@ -88,7 +88,7 @@ export function openJournal(
 export function interruptedImports(folder: string, nowMs: number): InterruptedImport[] {
   return namesIn(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
-    if (!journal || journal.head.startedAtMs < nowMs - KEPT_MS) {
+    if (!journal || journal.head.startedAtMs < nowMs - RETENTION_MS) {
       rmSync(join(folder, name), { force: true });
       return [];
     }

@@ -83,7 +83,7 @@ export function importsService(deps: ServiceDeps) {
   const jobs = new Map<string, Job>();
   const folder = join(deps.layout.web, 'imports');
   const running = new Set<string>(); // SHA-256 of each running import's file.
-  let turn: Promise<void> = Promise.resolve();
+  let queue: Promise<void> = Promise.resolve();
 
   const jobOf = (id: string): Job => {
     const job = jobs.get(id);
@@ -101,7 +101,7 @@ export function importsService(deps: ServiceDeps) {
       by: Actor,
     ): Promise<{ receivedBytes: number }> {
       if (offset === 0 && !jobs.has(id)) {
-        makeRoom(jobs);
+        evictJobs(jobs);
         const empty = {
           pieces: [],
           receivedBytes: 0,
@@ -133,7 +133,7 @@ export function importsService(deps: ServiceDeps) {
         fileName,
         password,
         passwords,
-        look,
+        look: isPreview,
       }: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
       by: Actor,
     ) {
@@ -147,14 +147,14 @@ export function importsService(deps: ServiceDeps) {
       if (job.abandoned) clearTimeout(job.abandoned);
       job.state = 'running';
       const passwordsOf = (name: string): string[] => [...new Set([...table(name), password, ''])];
-      turn = turn.then(async () => {
+      queue = queue.then(async () => {
         let journal: ImportJournal | null = null;
         try {
-          journal = look ? null : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
+          journal = isPreview ? null : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
           if (journal) running.add(journal.file);
           for await (const file of filesOf(fileName, bytes)) {
             const before = journal?.done(job.files);
-            const entries = before ?? (await takeOne(deps, file, passwordsOf(file.name), by, look));
+            const entries = before ?? (await importOne(deps, file, passwordsOf(file.name), by, isPreview));
             if (before) job.filesBefore += 1;
             else journal?.add(job.files, entries);
             job.entries.push(...entries);
@@ -198,7 +198,7 @@ export function importsService(deps: ServiceDeps) {
 }
 
 /** Evicts the oldest job that is not running. Throws if all are running. */
-function makeRoom(jobs: Map<string, Job>): void {
+function evictJobs(jobs: Map<string, Job>): void {
   for (const [id, { state }] of jobs) {
     if (jobs.size < JOBS_MAX) return;
     if (state !== 'running') jobs.delete(id);
@@ -222,12 +222,12 @@ const refused = (file: string, note: string): JobEntry => ({
 });
 
 /** Imports a file with the first password that works. With `isPreview`, nothing is recorded. */
-async function takeOne(
+async function importOne(
   deps: ServiceDeps,
   { name, bytes, problem }: ZipFile,
   passwords: readonly string[],
   by: Actor,
-  look: boolean,
+  isPreview: boolean,
 ): Promise<JobEntry[]> {
   if (bytes === null) return [refused(name, problem)];
   const requestId = `${by.requestId}|${createHash('sha256').update(bytes).digest('hex')}`;
@@ -235,7 +235,7 @@ async function takeOne(
   for (const password of passwords) {
     try {
       const file = { fileName: name, bytes, password };
-      const { entries } = await (look
+      const { entries } = await (isPreview
         ? previewFile(deps, file, by.atMs)
         : importFile(deps, file, { ...by, requestId }));
       return entries.map((entry) => ({ file: name, ...entry }));

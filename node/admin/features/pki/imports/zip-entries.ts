@@ -28,7 +28,7 @@ export const isZip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x50 && bytes[1] === 0x4b && (bytes[2] === 3 || bytes[2] === 5);
 
 /** Folders, and metadata files added by Windows and macOS. */
-const NO_FILE = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
+const IGNORED_ENTRY = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
 
 export function filesInZip(zip: Uint8Array): AsyncGenerator<ZipFile> {
   return filesOf(zip, '', 1, { files: 0, bytes: 0 });
@@ -48,7 +48,7 @@ async function* filesOf(
     });
     for await (const entry of archive.eachEntry()) {
       const own = nameOf(entry);
-      if (NO_FILE.test(own)) continue;
+      if (IGNORED_ENTRY.test(own)) continue;
       const name = folder + own;
       budget.files += 1;
       if (budget.files > FILES_MAX) {
@@ -75,17 +75,17 @@ async function* filesOf(
 
 /** Returns the content, or an error text. */
 async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise<Buffer | string> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let length = 0;
   try {
-    for await (const piece of stream) {
-      length += piece.length;
-      budget.bytes += piece.length;
+    for await (const chunk of stream) {
+      length += chunk.length;
+      budget.bytes += chunk.length;
       if (length > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
       if (budget.bytes > ALL_BYTES_MAX) return 'more than 256 MB unpacked: import it in several parts';
-      pieces.push(piece);
+      chunks.push(chunk);
     }
-    return Buffer.concat(pieces);
+    return Buffer.concat(chunks);
   } catch (error) {
     return `damaged: ${(error as Error).message}`;
   }

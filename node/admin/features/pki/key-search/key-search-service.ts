@@ -50,7 +50,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   const { models, keys, settings } = deps;
   const current = () => models.keySearch.search;
 
-  async function sealed(source: KeySource): Promise<KeySource> {
+  async function sealPassword(source: KeySource): Promise<KeySource> {
     if (source.kind !== 'ldap' || source.user === null) return source;
     const { dn, password } = source.user;
     const data = Buffer.from(password, 'utf8');
@@ -87,10 +87,10 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     fingerprint?: string,
   ): Promise<SourceFindings> {
     const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: current().waitMs };
-    const answer = await querySource(source, keys, options).catch(throwRefusal);
-    if (answer.kind !== 'answered') return { source: source.name, problem: answer.why, keys: [] };
+    const response = await querySource(source, keys, options).catch(throwRefusal);
+    if (response.kind !== 'answered') return { source: source.name, problem: response.why, keys: [] };
     const found: FoundKey[] = [];
-    for (const bytes of single(answer.found).slice(0, KEYS_MAX)) {
+    for (const bytes of splitFiles(response.found).slice(0, KEYS_MAX)) {
       const request = { fileName: source.name, bytes, password: '' };
       const report = await previewFile(deps, request, Date.now()).catch((error: Error) => {
         if (error instanceof AdminRefusal && error.code === 'malformed') return { entries: [] };
@@ -99,7 +99,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
       const [entry] = report.entries;
       if (entry) found.push({ entry, base64: Buffer.from(bytes).toString('base64') });
     }
-    return { source: source.name, problem: answer.incomplete ?? '', keys: found };
+    return { source: source.name, problem: response.incomplete ?? '', keys: found };
   }
 
   return {
@@ -114,13 +114,13 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     },
     /** Passwords are in plaintext. An empty one keeps the password of the source with the same name and server. */
     async set({ search }: { search: KeySearch }, by: Actor) {
-      const sources = await Promise.all(search.sources.map(sealed)).catch(throwRefusal);
+      const sources = await Promise.all(search.sources.map(sealPassword)).catch(throwRefusal);
       const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
       await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },
     /** Queries all sources that apply to the address. Nothing is recorded. */
-    async find({ address: written }: { address: string }): Promise<readonly SourceFindings[]> {
-      const address = addressOf(written);
+    async find({ address: input }: { address: string }): Promise<readonly SourceFindings[]> {
+      const address = addressOf(input);
       const sources = sourcesFor(current(), address, ['smime', 'openpgp']);
       return Promise.all(sources.map((source) => allFindingsOf(source, address)));
     },
@@ -128,7 +128,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
 }
 
 /** Splits the results into one file per certificate, key and revocation, omitting unreadable ones. */
-function single({ certificates, openPgp }: FoundKeys): Uint8Array[] {
+function splitFiles({ certificates, openPgp }: FoundKeys): Uint8Array[] {
   const ders = readableCertificates(certificates).map(({ der }) => der);
   const keys = openPgp.flatMap((file) => {
     try {

@@ -78,7 +78,7 @@ export function timeStampsService(deps: Deps) {
     /** In the order in which they are tried. */
     servers: async (): Promise<readonly TimeStampServerRow[]> => models.timeStamps.servers.map(rowOf),
     async set(change: TimeStampServerChange, by: Actor) {
-      const url = addressOf(change.url);
+      const url = normaliseUrl(change.url);
       const known = serverOf(url);
       const command = {
         type: 'SetTimeStampServer',
@@ -99,16 +99,16 @@ export function timeStampsService(deps: Deps) {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
       const startedMs = performance.now();
-      const end = await requestTimeStamp(deps, server, randomBytes(32)).catch(throwRefusal);
-      if (end.kind === 'failed') return { ok: false, why: end.why };
-      const { atMs, authority } = end;
+      const result = await requestTimeStamp(deps, server, randomBytes(32)).catch(throwRefusal);
+      if (result.kind === 'failed') return { ok: false, why: result.why };
+      const { atMs, authority } = result;
       return { ok: true, atMs, authority, tookMs: Math.round(performance.now() - startedMs) };
     },
   };
 }
 
 /** Normalises the URL, so that a server cannot be listed twice. */
-function addressOf(text: string): string {
+function normaliseUrl(text: string): string {
   const parsed = URL.parse(text.trim());
   if (parsed && /^https?:$/.test(parsed.protocol) && !parsed.username && !parsed.password) return parsed.href;
   throw new AdminRefusal(

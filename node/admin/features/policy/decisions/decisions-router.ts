@@ -5,7 +5,7 @@ import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 
 const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;
-const DAYS_USUAL = 90;
+const DEFAULT_DAYS = 90;
 
 export const decisionsRouter = router({
   /** A mutation, because the access is recorded. */
@@ -17,7 +17,7 @@ export const decisionsRouter = router({
     .input(
       z.strictObject({
         mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
-        days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DAYS_USUAL),
+        days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DEFAULT_DAYS),
       }),
     )
     .mutation(({ ctx, input }) => ctx.services.decisions.compare(input)),

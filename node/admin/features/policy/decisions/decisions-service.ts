@@ -73,11 +73,11 @@ export function mergeTrials(
     .sort(([a], [b]) => b - a)
     .slice(0, mailsMax);
   const sinceMs = mails.at(-1)?.[0] ?? null;
-  const counts = ({ atMs }: { readonly atMs: number }): boolean => sinceMs !== null && atMs >= sinceMs;
+  const isInRange = ({ atMs }: { readonly atMs: number }): boolean => sinceMs !== null && atMs >= sinceMs;
   const groups = new Map<string, ComparedGroup>();
   let changed = 0;
   for (const { changes, changed: found } of tried) {
-    for (const { change: index, looksForKey, ...example } of found.filter(counts)) {
+    for (const { change: index, looksForKey, ...example } of found.filter(isInRange)) {
       const change = changes[index]!;
       // Without the codes, which gateways of earlier versions do not send.
       const { effect, from, to } = change;
@@ -93,7 +93,7 @@ export function mergeTrials(
     }
   }
   const unknown = new Map<string, number>();
-  for (const { asked: request } of tried.flatMap((item) => item.unknown).filter(counts))
+  for (const { asked: request } of tried.flatMap((item) => item.unknown).filter(isInRange))
     unknown.set(request, (unknown.get(request) ?? 0) + 1);
   return {
     mails: mails.length,
@@ -133,20 +133,21 @@ export function decisionsService(deps: DecisionsDeps) {
       if (!mail.decision)
         throw new AdminRefusal('not-allowed', 'No decision has been made about this message yet.');
       const { found, silent } = await recordsOf(mail, deps.ask);
-      const look = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
-      deps.journal.write(look);
-      const books = new Map<string, RuleSet>();
+      const access = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
+      deps.journal.write(access);
+      const ruleSets = new Map<string, RuleSet>();
       const decisions = [];
       const gateways = new Map<string, string>();
       for (const { record, positions, gateway, recipients } of latest(found)) {
         const traced = mail.decision.recipients.filter(({ recipient }) => recipients.includes(recipient));
         if (traced.length === 0) continue;
         for (const position of positions)
-          if (!books.has(position)) books.set(position, await ruleSetAt(deps.ledger, position));
+          if (!ruleSets.has(position)) ruleSets.set(position, await ruleSetAt(deps.ledger, position));
         for (const { recipient } of traced) gateways.set(recipient, gateway);
         decisions.push({ record, traced });
       }
-      const replayed = decisions.length === 0 ? [] : await deps.reader.ask('replay', { books, decisions });
+      const replayed =
+        decisions.length === 0 ? [] : await deps.reader.run('replay', { books: ruleSets, decisions });
       return {
         spoolId,
         recipients: replayed.map((item) => ({ ...item, gateway: gateways.get(item.recipient) ?? '' })),
@@ -160,8 +161,8 @@ export function decisionsService(deps: DecisionsDeps) {
       const { published, draft, version } = deps.models.policy;
       if (!published || !draft) throw new AdminRefusal('unknown', 'There is no draft.');
       const sinceMs = deps.nowMs() - days * DAY_MS;
-      const answers = await deps.ask({ ask: 'try-draft', version, mailsMax, sinceMs }, COMPARE_MS);
-      const tried = answers.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
+      const responses = await deps.ask({ ask: 'try-draft', version, mailsMax, sinceMs }, COMPARE_MS);
+      const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
       return {
         ...mergeTrials(
           tried.flatMap(({ mails }) => mails ?? []),
@@ -185,14 +186,14 @@ interface FoundRecord {
 
 async function recordsOf(
   { spoolId, atMs, decision }: MailTrace,
-  ask: QueryGateways,
+  queryGateways: QueryGateways,
 ): Promise<{ found: FoundRecord[]; silent: string[] }> {
   // A quarantined message is decided again on release.
   const acts = decision?.recipients.flatMap((recipient) => recipient.acts.map((act) => act.atMs)) ?? [];
   const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...acts])].slice(0, MOMENTS_MAX);
-  const answers = await ask({ ask: 'decisions', spoolId, aroundMs }, FIND_MS);
-  const isAlone = answers.length === 1;
-  const found = answers.flatMap(({ name, sources }) =>
+  const responses = await queryGateways({ ask: 'decisions', spoolId, aroundMs }, FIND_MS);
+  const isAlone = responses.length === 1;
+  const found = responses.flatMap(({ name, sources }) =>
     (sources ?? []).flatMap(({ records = [] }) =>
       records.map((record): FoundRecord => {
         const { atMs: decidedMs, ruleBooks, view } = parseDecision(record);
@@ -203,7 +204,7 @@ async function recordsOf(
       }),
     ),
   );
-  return { found, silent: answers.filter(({ sources }) => sources === null).map(({ name }) => name) };
+  return { found, silent: responses.filter(({ sources }) => sources === null).map(({ name }) => name) };
 }
 
 /** Assigns each recipient to their newest decision, as the trace does. */

@@ -64,7 +64,7 @@ function effectOf(
   others: Others,
   isSameResult: boolean,
 ): Effect {
-  const leavesInClear = (plan: RecipientPlan): boolean =>
+  const leavesUnencrypted = (plan: RecipientPlan): boolean =>
     !mail.isEncrypted &&
     plan.copies.some(
       ({ deliverTo, protection }) =>
@@ -72,11 +72,11 @@ function effectOf(
     );
   const ends = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;
-  if (leavesInClear(after) && !leavesInClear(before)) return 'in-clear';
+  if (leavesUnencrypted(after) && !leavesUnencrypted(before)) return 'in-clear';
   if (ends('back-to-sender')) return 'back-to-sender';
   if (ends('hold')) return 'held';
   if (ends('deleted')) return 'deleted';
-  if (leavesInClear(before) && !leavesInClear(after)) return 'protected';
+  if (leavesUnencrypted(before) && !leavesUnencrypted(after)) return 'protected';
   if (ends('delivered')) return 'delivered';
   return isSameResult ? 'details' : 'protection';
 }

@@ -22,7 +22,7 @@ export function localRecords(
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
 ): LocalRecords {
   return {
-    of: async ({ spoolId, aroundMs }) => [...(await reader.ask('find', { spoolId, aroundMs }))],
+    of: async ({ spoolId, aroundMs }) => [...(await reader.run('find', { spoolId, aroundMs }))],
     async tryDraft({ version, mailsMax, sinceMs }) {
       const untilMs = performance.now() + DRAFT_WAIT_MS;
       while (policy.version < version && performance.now() < untilMs) await wait(POLL_MS);
@@ -30,7 +30,7 @@ export function localRecords(
       if (policy.version !== version || !published || !draft) return undefined;
       const others = organisations.names().filter((name) => policy.of(name).published !== null);
       const books = { published: published.book, draft: draft.book, others };
-      return reader.ask('try', { ...books, mailsMax, sinceMs });
+      return reader.run('try', { ...books, mailsMax, sinceMs });
     },
   };
 }

@@ -81,10 +81,10 @@ async function tryDraft(
   trial: DraftTrial,
   linesOf: LinesOf,
 ): Promise<TriedMails> {
-  const trier = draftEvaluator(trial);
+  const evaluator = draftEvaluator(trial);
   for (const file of files.toReversed()) {
     const lines = await linesOf(file);
-    if (!lines.reverse().every((line) => trier.take(line))) break;
+    if (!lines.reverse().every((line) => evaluator.take(line))) break;
   }
-  return trier.result();
+  return evaluator.result();
 }

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
 export interface RecordReader {
   /** Rejects with `AdminRefusal` if the records cannot be read now. */
-  ask<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]): Promise<RecordJobs[Name][1]>;
+  run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]): Promise<RecordJobs[Name][1]>;
   stop(): Promise<void>;
 }
 
@@ -26,12 +26,12 @@ export function recordReader({ decisions, keysDecisionsSocket }: Layout): Record
   });
   let last: Promise<unknown> = Promise.resolve(); // One at a time, because each may need a lot of memory.
   return {
-    async ask(name, params) {
+    async run(name, params) {
       const turn = last.then(() => pool.run({ do: name, params } as RecordJob, 'alone'));
       last = turn;
-      const end = await turn;
-      if (end.kind === 'done') return end.report as never;
-      throw new AdminRefusal('unavailable', `The decision records cannot be read: ${end.reason}`);
+      const result = await turn;
+      if (result.kind === 'done') return result.report as never;
+      throw new AdminRefusal('unavailable', `The decision records cannot be read: ${result.reason}`);
     },
     stop: () => pool.stop(),
   };

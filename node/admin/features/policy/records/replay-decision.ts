@@ -54,32 +54,32 @@ export type BooksByPosition = ReadonlyMap<string, RuleSet>;
 /** Replays the decisions for the recipients in `traced`, omitting those that are not in the record. */
 export function replayDecision(
   record: DecisionRecord,
-  books: BooksByPosition,
+  ruleSets: BooksByPosition,
   traced: readonly TracedDecision[],
 ): ReplayedDecision[] {
   const { view, plans, atMs, position, ruleBooks } = record;
-  const compiled = new Map([...books].map(([at, book]) => [at, compileRuleSet(book)]));
+  const compiled = new Map([...ruleSets].map(([at, book]) => [at, compileRuleSet(book)]));
   return traced.flatMap((trace) => {
     const index = view.recipients.findIndex(({ address }) => address === trace.recipient);
     const recipient = view.recipients[index];
-    const then = plans[index];
+    const original = plans[index];
     const ruleBook = ruleBooks[index];
     const book = compiled.get(ruleBook?.position ?? '');
     const isOther = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
-    if (!recipient || !then || !ruleBook || !book || isOther) return [];
+    if (!recipient || !original || !ruleBook || !book || isOther) return [];
     const [now] = decide(() => book, viewOfOne(view, recipient));
     const { rule, reasons } = now!;
     return {
       ...{ recipient: trace.recipient, atMs, position, ruleBook, rule },
       ...describeReasons(reasons),
       ...describePlan(now!),
-      differences: differencesOf(then, now!, trace),
-      asked: askedRules(book.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
+      differences: differencesOf(original, now!, trace),
+      asked: evaluatedRules(book.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
     };
   });
 }
 
-function askedRules(book: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
+function evaluatedRules(book: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
   // No rules are evaluated for either of these.
   if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
@@ -100,14 +100,18 @@ function withoutWording({ reasons: _, awaitsLookup, inDoubt, end, ...plan }: Rec
 
 const textOf = (reasons: readonly Reason[]): string => reasons.map(formatReason).join('; ');
 
-function differencesOf(then: RecipientPlan, now: RecipientPlan, trace: TracedDecision): ReplayDifference[] {
-  const [recorded, replayed] = [withoutWording(then), withoutWording(now)];
+function differencesOf(
+  original: RecipientPlan,
+  now: RecipientPlan,
+  trace: TracedDecision,
+): ReplayDifference[] {
+  const [recorded, replayed] = [withoutWording(original), withoutWording(now)];
   // Earlier versions recorded English text instead of codes. Only their trace can be compared with it.
-  const expected = then.reasons.some((one) => typeof one === 'string') ? then.reasons : now.reasons;
+  const expected = original.reasons.some((one) => typeof one === 'string') ? original.reasons : now.reasons;
   const pairs: [ReplayDifference['what'], string, string][] = [
-    ['rule', then.rule ?? '', now.rule ?? ''],
+    ['rule', original.rule ?? '', now.rule ?? ''],
     ['result', describePlan(recorded).result, describePlan(replayed).result],
-    ['reasons', textOf(then.reasons), textOf(expected)],
+    ['reasons', textOf(original.reasons), textOf(expected)],
     ['details', serialiseFacts(recorded), serialiseFacts(replayed)],
   ];
   if (trace.ruleBook) {

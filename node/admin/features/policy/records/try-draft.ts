@@ -65,19 +65,19 @@ export interface DraftEvaluator {
   result(): TriedMails;
 }
 
-interface Book {
+interface PreparedRuleSet {
   readonly compiled: CompiledRuleSet;
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
-const bookOf = (book: RuleSet): Book => ({
+const prepare = (book: RuleSet): PreparedRuleSet => ({
   compiled: compileRuleSet(book),
   commands: effectiveCommands(book.commands),
 });
 
 export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial): DraftEvaluator {
-  const inForce = bookOf(published);
-  const drafted = bookOf(draft);
+  const current = prepare(published);
+  const drafted = prepare(draft);
   const schema = schemaOfRuleSet(draft);
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
@@ -104,12 +104,12 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
       const own = viewOfOne(view, recipient);
       try {
         if (record.words < schema) throw new NotRecorded('*');
-        const before = decided(inForce, viewFor(inForce, own));
+        const before = planFor(current, viewFor(current, own));
         const view = viewFor(drafted, own);
         const named = referencedAddresses(drafted.compiled, view.mail, recipient, view.past, ['forward']);
-        const stranger = named.find((address) => !own.others?.some((item) => item.address === address));
-        if (stranger !== undefined) throw new NotRecorded(stranger);
-        const after = decided(drafted, view);
+        const unrecorded = named.find((address) => !own.others?.some((item) => item.address === address));
+        if (unrecorded !== undefined) throw new NotRecorded(unrecorded);
+        const after = planFor(drafted, view);
         const change = changeBetween(before, after, view.mail, recipient, own.others);
         if (!change) continue;
         const looksForKey =
@@ -146,7 +146,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
 }
 
 /** Decides for the view's only recipient. Throws if the pipeline would have looked up a directory first. */
-function decided({ compiled }: Book, view: DecisionView): RecipientPlan {
+function planFor({ compiled }: PreparedRuleSet, view: DecisionView): RecipientPlan {
   const [plan] = decide(() => compiled, view);
   const [recipient] = view.recipients;
   if (plan!.inDoubt && requiredDirectoryLookups(compiled, view.mail, recipient!, view.past).length > 0)
@@ -155,6 +155,6 @@ function decided({ compiled }: Book, view: DecisionView): RecipientPlan {
 }
 
 /** The view with the subject commands that this rule set defines. */
-function viewFor({ commands }: Book, view: DecisionView): DecisionView {
+function viewFor({ commands }: PreparedRuleSet, view: DecisionView): DecisionView {
   return { ...view, mail: { ...view.mail, commands: commandsGiven(view.wordsGiven, commands) } };
 }

@@ -20,15 +20,15 @@ export function composeMessage(mail: DryRunMail, hostname: string): Octets {
 }
 
 function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname: string): string {
-  const usual = [
+  const defaults = [
     // A message with a null sender is a bounce.
     { name: 'From', value: sender === '' ? `MAILER-DAEMON@${hostname}` : sender },
     { name: 'To', value: recipients.join(', ') },
     { name: 'Subject', value: subject },
     { name: 'MIME-Version', value: '1.0' },
   ];
-  const given = new Set(headers.map(({ name }) => name.toLowerCase()));
-  return [...usual.filter(({ name }) => !given.has(name.toLowerCase())), ...headers]
+  const overridden = new Set(headers.map(({ name }) => name.toLowerCase()));
+  return [...defaults.filter(({ name }) => !overridden.has(name.toLowerCase())), ...headers]
     .map(({ name, value }) => `${name}: ${name === 'From' || name === 'To' ? value : asciiText(value)}\r\n`)
     .join('');
 }

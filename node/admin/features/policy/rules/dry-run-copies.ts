@@ -33,7 +33,7 @@ export async function dryRunCopies(plan: RecipientPlan, deps: TriedDeps): Promis
       ...describeCopy(copy),
       encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, deps.facts),
       signsWith: await signerKey(copy, deps),
-      header: await headerOutside(copy, plan, deps),
+      header: await outerHeader(copy, plan, deps),
     })),
   );
 }
@@ -70,7 +70,7 @@ async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): P
 }
 
 /** Null if the header is written only at send time: for PDF and webmail, and for the status of a decrypted message. */
-async function headerOutside(
+async function outerHeader(
   copy: Copy,
   { recipient }: RecipientPlan,
   { mail, book, callMain }: TriedDeps,

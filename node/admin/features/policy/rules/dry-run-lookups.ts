@@ -7,25 +7,25 @@ import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-type Asked = Parameters<typeof createRequestHandler>[0];
+type HandlerDeps = Parameters<typeof createRequestHandler>[0];
 
 export function dryRunLookups(
-  { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
-  judge: Asked['judge'],
-  people: Asked['directory'],
+  { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<HandlerDeps, 'nowMs'>,
+  validator: HandlerDeps['judge'],
+  people: HandlerDeps['directory'],
 ) {
-  const neverMade: PdfPasswordHandler = async () => {
+  const noPdfPassword: PdfPasswordHandler = async () => {
     throw new Error('the dry run makes no PDF');
   };
   return createRequestHandler({
     models,
-    judge,
+    judge: validator,
     directory: people,
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,
     provision: async () => {},
-    pdfPassword: neverMade,
+    pdfPassword: noPdfPassword,
     takeBack: async () => true, // A dry run recalls nothing.
     mailbox: async () => {
       throw new Error('the dry run fills no mailbox');

@@ -39,14 +39,12 @@ interface ReadFile {
 /** The signature of Outlook .msg files (MS-CFB §2.2). */
 const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 
-const UTF8_MARK = Buffer.from('efbbbf', 'hex');
+const UTF8_BOM = Buffer.from('efbbbf', 'hex');
 
 /** Returns an error text if the file is not usable. */
-export function readMessageFile(given: Uint8Array): ReadFile | string {
+export function readMessageFile(input: Uint8Array): ReadFile | string {
   // An editor may have added a BOM.
-  const file = UTF8_MARK.equals(given.subarray(0, UTF8_MARK.length))
-    ? given.subarray(UTF8_MARK.length)
-    : given;
+  const file = UTF8_BOM.equals(input.subarray(0, UTF8_BOM.length)) ? input.subarray(UTF8_BOM.length) : input;
   if (file.length === 0) return 'The file is empty.';
   if (OUTLOOK.equals(file.subarray(0, OUTLOOK.length)))
     return 'This is an Outlook file (.msg). Save the message as .eml.';
@@ -96,7 +94,7 @@ export async function dryRunMessage(
   { mail, tried, hostname, atMs }: Trial,
   callMain: CallMain,
 ): Promise<DryRunResult> {
-  const arrived = 'bytes' in mail ? arrivedFile(mail) : arrivedStated(mail, hostname);
+  const arrived = 'bytes' in mail ? fileInput(mail) : composedInput(mail, hostname);
   if (typeof arrived === 'string') return { kind: 'refused', reason: arrived };
   const parsed = parseMail(asSpooled(arrived, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
@@ -106,19 +104,19 @@ export async function dryRunMessage(
   );
   const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
   const classified = results ? { ...found, mail: withResults(found.mail, results) } : found;
-  const bookOf = (recipient: string): CompiledRuleSet => classified.policyOf(recipient).book;
+  const ruleSetFor = (recipient: string): CompiledRuleSet => classified.policyOf(recipient).book;
   const { facts, recipientFacts } = classified.mail;
-  const looksAt = new Map<string, readonly string[]>();
-  for (const [address, methods] of keysToFind(classified.mail, bookOf))
-    looksAt.set(address, (await callMain('keySources', { address, methods })).sources);
+  const keySources = new Map<string, readonly string[]>();
+  for (const [address, methods] of keysToFind(classified.mail, ruleSetFor))
+    keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
-  const recipients = planMail(classified.mail, bookOf).map(async (plan) => {
-    const { book } = bookOf(plan.recipient);
+  const recipients = planMail(classified.mail, ruleSetFor).map(async (plan) => {
+    const { book } = ruleSetFor(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
     const direction = directionOf(facts.zone, recipient.isOurs);
     // The first two reasons, direction and rule, have fields of their own.
-    const actionCodes = [...lookedFor(looksAt.get(plan.recipient) ?? []), ...plan.reasons.slice(2)];
+    const actionCodes = [...keyLookupSteps(keySources.get(plan.recipient) ?? []), ...plan.reasons.slice(2)];
     const decision: DryRunDecision = {
       recipient: plan.recipient,
       direction,
@@ -129,7 +127,7 @@ export async function dryRunMessage(
       reasons:
         direction === 'relay'
           ? []
-          : explainRules(book, effectiveFacts(facts, plan), recipient).map(askedRule),
+          : explainRules(book, effectiveFacts(facts, plan), recipient).map(ruleResult),
       copies: await dryRunCopies(plan, { ...deps, book }),
       ...describePlan(plan),
     };
@@ -144,7 +142,7 @@ const withResults = (mail: ClassifiedMail, authentication: CheckResults): Classi
   facts: { ...mail.facts, authentication },
 });
 
-const askedRule = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reasons'][number] => ({
+const ruleResult = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reasons'][number] => ({
   rule,
   matched: holds,
   why: `its condition ${holds ? 'holds' : 'does not hold'}`,
@@ -152,7 +150,7 @@ const askedRule = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reason
 });
 
 /** Notes that a key lookup would come first, and could change the decision. */
-const lookedFor = (sources: readonly string[]): Reason[] =>
+const keyLookupSteps = (sources: readonly string[]): Reason[] =>
   sources.length === 0 ? [] : [reason('step.keyLookupFirst', { sources })];
 
 interface Arrived {
@@ -161,13 +159,13 @@ interface Arrived {
   readonly recipients: readonly string[];
 }
 
-const arrivedStated = (mail: DryRunMail, hostname: string): Arrived => ({
+const composedInput = (mail: DryRunMail, hostname: string): Arrived => ({
   octets: composeMessage(mail, hostname),
   sender: mail.sender === '' ? null : mail.sender,
   recipients: mail.recipients,
 });
 
-function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | string {
+function fileInput({ bytes, sender, recipients }: DryRunFile): Arrived | string {
   const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
   const wanted = recipients.length > 0 ? recipients : file.recipients;

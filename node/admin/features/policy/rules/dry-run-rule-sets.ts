@@ -1,7 +1,7 @@
 /** The rule sets of a dry run: the published ones, with the candidate substituted for its owner's. */
-import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { compileRuleSet, type CompiledRuleSet } from '#domain/policy/compile.ts';
+import { type CallMain, type RequestFacts, type RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type RuleSet } from '#domain/policy/rule-set.ts';
 
 export interface CandidateRuleSet {
   /** The organisation that owns it; null for the shared rule set. */
@@ -17,10 +17,10 @@ export function dryRunRuleSets(
   return async (query) => {
     const facts = await callMain('facts', { ...query, ruleBooks: [] });
     const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
-      const inForce = facts.newRuleBooks.find((sent) => sent.position === position);
-      if (!inForce) throw new Error('facts without their rule book');
-      const isTried = owner === null ? inForce.owner === null : organisation === owner;
-      return isTried ? tried : { book: compileRuleSet(inForce.book) };
+      const published = facts.newRuleBooks.find((sent) => sent.position === position);
+      if (!published) throw new Error('facts without their rule book');
+      const isCandidate = owner === null ? published.owner === null : organisation === owner;
+      return isCandidate ? tried : { book: compileRuleSet(published.book) };
     };
     const all = new Map(facts.recipients.map((r) => [r.address, policyFor(r.ruleBook)]));
     const policy = policyFor(facts.ruleBook);

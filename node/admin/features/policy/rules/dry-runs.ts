@@ -14,14 +14,14 @@ export interface DryRuns {
   /** Rejects with `AdminRefusal` if the message cannot be tested. */
   run(
     mail: DryRunMail | DryRunFile,
-    tried: CandidateRuleSet,
+    candidate: CandidateRuleSet,
   ): Promise<Exclude<DryRunResult, { kind: 'refused' }>>;
   stop(): Promise<void>;
 }
 
 /** `onLookup` supplies facts, and must not create or record anything. */
 export function dryRuns(
-  answer: PoolOptions<Trial>['answer'],
+  onLookup: PoolOptions<Trial>['answer'],
   hostname: string,
   nowMs: () => number,
 ): DryRuns {
@@ -32,19 +32,19 @@ export function dryRuns(
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
-    answer,
+    answer: onLookup,
   });
   return {
-    async run(mail, tried) {
-      const end = await pool.run({ mail, tried, hostname, atMs: nowMs() }, 'alone');
-      if (end.kind === 'later') throw new AdminRefusal('unavailable', end.reason);
-      if (end.kind === 'crashed')
+    async run(mail, candidate) {
+      const result = await pool.run({ mail, tried: candidate, hostname, atMs: nowMs() }, 'alone');
+      if (result.kind === 'later') throw new AdminRefusal('unavailable', result.reason);
+      if (result.kind === 'crashed')
         throw new AdminRefusal(
           'malformed',
-          `Processing would fail, and the message would be retried and then quarantined: ${end.reason}`,
+          `Processing would fail, and the message would be retried and then quarantined: ${result.reason}`,
         );
-      if (end.report.kind === 'refused') throw new AdminRefusal('malformed', end.report.reason);
-      return end.report;
+      if (result.report.kind === 'refused') throw new AdminRefusal('malformed', result.report.reason);
+      return result.report;
     },
     stop: () => pool.stop(),
   };

@@ -75,15 +75,15 @@ interface ReadableBook {
   readonly gaps: readonly CoverageGap[];
 }
 /** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
-const readBooks = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
+const analysed = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
 
 function readable(book: RuleSet, names: DirectoryNames): ReadableBook {
-  const known = readBooks.get(book);
+  const known = analysed.get(book);
   if (known?.names === names) return known.made;
   const read = parseRuleSet(book, names);
   const problems = 'problems' in read ? read.problems : read.doubts;
   const made = { source: ruleSourceOf(book), problems, gaps: coverageGaps(book) };
-  readBooks.set(book, { names, made });
+  analysed.set(book, { names, made });
   return made;
 }
 
@@ -96,7 +96,7 @@ interface KindOnPage extends Pick<ConditionDefinition<unknown>, 'field' | 'begin
 }
 
 /** What the admin UI needs to show and edit conditions. */
-const KINDS_ON_PAGE = Object.fromEntries(
+const UI_CONDITION_KINDS = Object.fromEntries(
   (Object.keys(CONDITION_KINDS) as ConditionKind[]).map((kind): [ConditionKind, KindOnPage] => {
     const { field, begin } = CONDITION_KINDS[kind];
     return [kind, { field, begin, texts: { en: en[kind], de: de[kind], nl: nl[kind] } }];
@@ -105,7 +105,7 @@ const KINDS_ON_PAGE = Object.fromEntries(
 
 export const policyRouter = router({
   conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    () => KINDS_ON_PAGE,
+    () => UI_CONDITION_KINDS,
   ),
 
   state: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
@@ -183,9 +183,9 @@ export const policyRouter = router({
   explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, file: dryRunFile, book }))
     .mutation(({ ctx, input: { file, ...chosen } }) => {
-      const { base64, ...way } = file;
+      const { base64, ...connection } = file;
       return ctx.services.policy.explain({
-        mail: { ...way, bytes: Buffer.from(base64, 'base64') },
+        mail: { ...connection, bytes: Buffer.from(base64, 'base64') },
         ...chosen,
       });
     }),

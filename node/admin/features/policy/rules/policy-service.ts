@@ -34,11 +34,11 @@ export type PolicyService = ReturnType<typeof policyService>;
 
 export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) {
   const { policy } = deps.models;
-  const known = (organisation: string | undefined): string | null =>
+  const resolveOwner = (organisation: string | undefined): string | null =>
     organisation === undefined ? null : knownOrganisation(deps.models, organisation);
   /** Returns the rule set's stream. Throws if it has changed since `version`. */
-  const unchanged = (organisation: string | undefined, version: number): string => {
-    const owner = known(organisation);
+  const streamAtVersion = (organisation: string | undefined, version: number): string => {
+    const owner = resolveOwner(organisation);
     if (version !== policy.of(owner).version) {
       throw new AdminRefusal(
         'conflict',
@@ -47,17 +47,17 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     }
     return ruleSetStream(owner);
   };
-  const putIntoForce = async (
+  const publishWithApproval = async (
     { organisation, version }: { organisation?: string | undefined; version: number },
     command: RuleSetCommand,
     by: Actor,
   ): Promise<void> => {
-    const stream = unchanged(organisation, version);
-    const saved = policy.of(known(organisation));
+    const stream = streamAtVersion(organisation, version);
+    const saved = policy.of(resolveOwner(organisation));
     // Pin the draft: one saved while the approval is being looked up is not the approved one.
     const exact = { ...command, seen: saved.draft?.savedAtMs };
     const run = () => perform(deps, ruleSetDecider, stream, exact, by);
-    const about = consentAbout(command, saved);
+    const about = approvalDetails(command, saved);
     if (about === null) await run();
     else {
       const action = {
@@ -69,7 +69,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   };
   return {
     async state({ organisation }: Whose = {}): Promise<RuleBookState> {
-      const owner = known(organisation);
+      const owner = resolveOwner(organisation);
       const { published: own, draft, version, before } = policy.of(owner);
       const published = own ?? policy.published;
       return {
@@ -81,36 +81,36 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       };
     },
     async saveDraft({ organisation, book, version }: Whose & { book: RuleSet; version: number }, by: Actor) {
-      const stream = unchanged(organisation, version);
+      const stream = streamAtVersion(organisation, version);
       const command = { type: 'SaveRuleBookDraft' as const, book, at: by.atMs };
       await perform(deps, ruleSetDecider, stream, command, by);
     },
     async discardDraft({ organisation, version }: Whose & { version: number }, by: Actor) {
-      const stream = unchanged(organisation, version);
+      const stream = streamAtVersion(organisation, version);
       await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
     },
     async publish({ organisation, version }: Whose & { version: number }, by: Actor) {
-      await putIntoForce({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
+      await publishWithApproval({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
     },
     /** A null `fromMs` cancels the schedule. */
     async schedule({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) {
-      await putIntoForce(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
+      await publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
     },
     /** The previously published rule set, or null. */
     async before({ organisation }: Whose): Promise<RuleSet | null> {
-      const { before } = policy.of(known(organisation));
+      const { before } = policy.of(resolveOwner(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
     async undo(request: Whose & { version: number }, by: Actor) {
-      await putIntoForce(request, { type: 'UndoRuleBook', at: by.atMs }, by);
+      await publishWithApproval(request, { type: 'UndoRuleBook', at: by.atMs }, by);
     },
     /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
-    explain: (request: ExplainRequest) => explain(deps, dryRuns, known(request.organisation), request),
+    explain: (request: ExplainRequest) => explain(deps, dryRuns, resolveOwner(request.organisation), request),
   };
 }
 
 /** What the approver is shown. Null if the command publishes nothing or will be rejected anyway. */
-function consentAbout(
+function approvalDetails(
   command: RuleSetCommand,
   { draft, before, version }: SavedRuleSet,
 ): Record<string, string> | null {
@@ -135,26 +135,26 @@ async function explain(
     throw new AdminRefusal('unknown', book === 'draft' ? 'There is no draft.' : 'There are no rules.');
   const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
-    const most = `The gateway accepts messages of up to ${sizeBytesMax} bytes.`;
-    throw new AdminRefusal('not-allowed', most);
+    const message = `The gateway accepts messages of up to ${sizeBytesMax} bytes.`;
+    throw new AdminRefusal('not-allowed', message);
   }
   const sender = mail.sender === '' ? '' : addressOf(mail.sender);
   const recipients = [...new Set(mail.recipients.map(addressOf))];
-  const end = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: chosen });
+  const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: chosen });
   const { people } = deps.models;
-  if (end.kind === 'held') {
-    return end.recipients.map((recipient) => ({
+  if (outcome.kind === 'held') {
+    return outcome.recipients.map((recipient) => ({
       recipient,
       direction: directionOf(mail.zone, people.domainOf(recipient) !== null),
       ...{ rule: null, actions: [], reasons: [], copies: [] },
-      ...describePlan({ end: { kind: 'hold', reason: end.reason }, copies: [] }),
+      ...describePlan({ end: { kind: 'hold', reason: outcome.reason }, copies: [] }),
     }));
   }
-  const { author } = end;
+  const { author } = outcome;
   // How another organisation would handle the message is confidential.
-  if (isScoped && end.recipients.some((item) => item.organisation !== owner))
+  if (isScoped && outcome.recipients.some((item) => item.organisation !== owner))
     throw new AdminRefusal('unknown', "Your organisation's rules do not apply to this message.");
-  return end.recipients.map(({ signs, decision }) => {
+  return outcome.recipients.map(({ signs, decision }) => {
     if (!signs || author === null || people.mayHaveSeat(author)) return decision;
     // The pipeline would discover this when it looks for signing keys.
     const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });

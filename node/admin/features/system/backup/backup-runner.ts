@@ -21,7 +21,7 @@ const SECOND_MS = 1000; // The time resolution of backup names.
 
 type Deps = ServiceDeps & { readonly nowMs: () => number };
 
-export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'look' | 'stop'>;
+export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'poll' | 'stop'>;
 
 export const backupRunner = (deps: Deps): BackupRunner => new Runner(deps);
 
@@ -30,18 +30,18 @@ class Runner {
   readonly #deps: Deps;
   readonly #stopping = new AbortController();
   /** Results not yet recorded in the event log, by backup name. */
-  readonly #ends = new Map<string, BackupEnd>();
+  readonly #unrecorded = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
-  #looking: Promise<void> = Promise.resolve();
+  #checking: Promise<void> = Promise.resolve();
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
   /** Starts a backup if one is due. */
-  look(): void {
-    this.#looking = this.#looking
-      .then(() => this.#doWhatIsDue())
+  poll(): void {
+    this.#checking = this.#checking
+      .then(() => this.#runDue())
       .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'backup postponed'));
   }
 
@@ -69,7 +69,7 @@ class Runner {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#looking;
+    await this.#checking;
     await this.#running;
   }
 
@@ -97,27 +97,27 @@ class Runner {
       const { signal } = this.#stopping;
       const end = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
       deps.log['problem' in end ? 'error' : 'info']({ backup: name, ...end }, 'backup ended');
-      this.#ends.set(name, end);
+      this.#unrecorded.set(name, end);
       await this.#recordEnd(name);
     };
     return { name, finish };
   }
 
-  async #doWhatIsDue(): Promise<void> {
+  async #runDue(): Promise<void> {
     const { models, settings, nowMs } = this.#deps;
-    const isFree = (): boolean => !this.#running && !this.#stopping.signal.aborted;
-    if (isFree()) await this.#recordRestore();
-    if (!isFree()) return;
+    const isIdle = (): boolean => !this.#running && !this.#stopping.signal.aborted;
+    if (isIdle()) await this.#recordRestore();
+    if (!isIdle()) return;
     for (const { name, end } of models.backups.of(settings.node)) if (!end) await this.#recordEnd(name);
     const { nextAtMs } = backupStatus(this.#deps, nowMs());
-    if (isFree() && nextAtMs !== null && nextAtMs <= nowMs()) await this.start(this.#system('by the plan'));
+    if (isIdle() && nextAtMs !== null && nextAtMs <= nowMs()) await this.start(this.#system('by the plan'));
   }
 
   async #recordEnd(name: string): Promise<void> {
     const by = this.#system('');
-    const end = this.#ends.get(name) ?? { outcome: 'interrupted' };
+    const end = this.#unrecorded.get(name) ?? { outcome: 'interrupted' };
     await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end, at: by.atMs }, by);
-    this.#ends.delete(name);
+    this.#unrecorded.delete(name);
   }
 
   async #recordRestore(): Promise<void> {

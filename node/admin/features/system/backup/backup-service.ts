@@ -64,7 +64,7 @@ export function backupService(deps: Deps, status: () => Promise<GatewayStatus>) 
     /** Fails if the destination cannot be listed. A new key needs the same approval as a private key export. */
     async set(change: BackupPlanChange, by: Actor) {
       await setPlan(deps, change, by).catch(refuse);
-      runner.look();
+      runner.poll();
     },
     /** Resolves once the start is recorded; poll `state` for the result. */
     start: (by: Actor): Promise<{ readonly name: string }> => runner.start(by),
@@ -107,16 +107,16 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
 /** Returns `known` itself if nothing changes. */
 async function targetOf(
   deps: Deps,
-  given: BackupPlanChange['target'],
+  input: BackupPlanChange['target'],
   known?: BackupTarget,
 ): Promise<BackupTarget> {
-  if (given.kind === 'folder') {
-    const path = folderOf(given.path, deps.layout.root);
+  if (input.kind === 'folder') {
+    const path = folderOf(input.path, deps.layout.root);
     return known?.kind === 'folder' && known.path === path ? known : { kind: 'folder', path };
   }
-  const { bucketUrl, prefix } = s3Address(given.url);
+  const { bucketUrl, prefix } = s3Address(input.url);
   const url = `${bucketUrl}/${prefix}`.slice(0, -1);
-  const { region, accessKeyId, secretKey, trust } = given;
+  const { region, accessKeyId, secretKey, trust } = input;
   const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
   if (secretKey !== undefined) {
     const secret = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });

@@ -28,10 +28,10 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
   let doneBytes = 0;
   async function* counted(step: BackupProgress['step'], bytes: AsyncIterable<Uint8Array>) {
     doneBytes = 0;
-    for await (const piece of bytes) {
-      doneBytes += piece.length;
+    for await (const chunk of bytes) {
+      doneBytes += chunk.length;
       onProgress({ name, step, doneBytes, sizeBytes });
-      yield piece;
+      yield chunk;
     }
   }
   let job: BackupJob | null = null;

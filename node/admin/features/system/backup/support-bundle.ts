@@ -13,7 +13,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
 const EVENTS_MAX = 1000n; // A few days of activity; about 150 kB.
-const LEFT_OUT = '(left out)';
+const REDACTED = '(left out)';
 
 /** Enum values, and host names and addresses. `[]` stands for each item of a list. */
 const STATUS_TEXTS = `node hostname version hsm processes[].name processes[].state log.mode log.head log.headHash log.damagedAt
@@ -33,16 +33,16 @@ settings.json  sealgate.yaml as the gateway understands it
 events.json    the newest events of the log: position, time and kind, without their content
 backups.json   how the last backups ended
 
-It holds no key, no password, no mail, and no name or address of a person. Texts that could hold one say "${LEFT_OUT}".
+It holds no key, no password, no mail, and no name or address of a person. Texts that could hold one say "${REDACTED}".
 It does hold names and network addresses of your machines. Log messages are not in it.
 `;
 
 /** Redacts every string in `value` that is not in one of `fields`. */
-function withoutTexts(value: unknown, fields: string): unknown {
+function redact(value: unknown, fields: string): unknown {
   const allowed = new Set(fields.split(/\s+/));
   const walk = (part: unknown, path: string): unknown => {
     if (typeof part === 'string')
-      return part === '' || (allowed.has(path) && !part.includes('@')) ? part : LEFT_OUT;
+      return part === '' || (allowed.has(path) && !part.includes('@')) ? part : REDACTED;
     if (Array.isArray(part)) return part.map((item) => walk(item, `${path}[]`));
     if (typeof part !== 'object' || part === null) return part;
     // A key that does not look like a field name may be personal data.
@@ -66,12 +66,12 @@ export async function supportBundle(
       ...{ system: `${type()} ${release()} ${arch()}`, processors: availableParallelism(), load: loadavg() },
       ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
     },
-    status: withoutTexts(status, STATUS_TEXTS),
+    status: redact(status, STATUS_TEXTS),
     alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),
-    settings: withoutTexts(deps.settings, SETTINGS_TEXTS),
+    settings: redact(deps.settings, SETTINGS_TEXTS),
     // The bundle is needed most when something is broken.
     events: status.log && (await newestEvents(deps, BigInt(status.log.head)).catch(() => null)),
-    backups: withoutTexts(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
+    backups: redact(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
   };
   const files = Object.entries(contents).map(([name, content]) => {
     return { name: `${name}.json`, bytes: Buffer.from(`${JSON.stringify(content, null, 2)}\n`) };

@@ -10,8 +10,8 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
 import type { ClusterGlance, ClusterMemberRow } from './cluster-types.ts';
 
-const NOTHING_KNOWN = { engine: [], room: null, engineFault: '' } as const;
-const RETRY_MS = 5_000; // The admin UI's poll interval.
+const NO_DETAILS = { engine: [], room: null, engineFault: '' } as const;
+const REFRESH_MS = 5_000; // The admin UI's poll interval.
 
 /**
  * Returns a function that summarises the cluster for the status page, or yields null on a standalone gateway. The
@@ -22,19 +22,19 @@ export function clusterSummary(
   { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
 ): () => Promise<ClusterGlance | null> {
-  let known: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NOTHING_KNOWN;
-  let askedMs = Number.NEGATIVE_INFINITY;
+  let cached: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NO_DETAILS;
+  let refreshedMs = Number.NEGATIVE_INFINITY;
 
-  function askEngine(): void {
+  function refreshDetails(): void {
     const nowMs = performance.now();
-    if (nowMs - askedMs < RETRY_MS) return;
-    askedMs = nowMs;
+    if (nowMs - refreshedMs < REFRESH_MS) return;
+    refreshedMs = nowMs;
     cluster.details().then(
       (details) => {
-        known = details;
+        cached = details;
       },
       () => {
-        known = NOTHING_KNOWN;
+        cached = NO_DETAILS;
       },
     );
   }
@@ -42,8 +42,8 @@ export function clusterSummary(
   return async () => {
     const [view, log] = await Promise.all([cluster.view(), ledger.status()]);
     if (view.mode === 'single') return null;
-    askEngine();
-    const { engine, room, engineFault } = known;
+    refreshDetails();
+    const { engine, room, engineFault } = cached;
     const facts = { view, log, engine };
     const rows = memberRows(facts);
     const condition = conditionOf(facts, rows, settings, readCounts(layout.shadowCounts));
@@ -60,9 +60,9 @@ export function memberRows(facts: ClusterFacts): ClusterMemberRow[] {
   const seen = seenMembers(facts);
   return view.members.map((member, index) => {
     const { node, site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts } = member;
-    const { position, ...known } = seen[index]!;
+    const { position, ...cached } = seen[index]!;
     return {
-      ...known,
+      ...cached,
       ...{ site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts },
       isSelf: node === view.self,
       position: position === null ? null : String(position),

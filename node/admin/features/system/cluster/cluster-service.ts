@@ -24,7 +24,7 @@ import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from
 
 /** The event log is reopened when the voters change. A token request at that moment waits instead of failing. */
 const TOKEN_TIMEOUT_MS = 15_000;
-const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
+const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
 
 /** Maps ClusterError codes to the admin server's refusal codes. */
 const CODES: Readonly<Record<string, RefusalCode>> = {
@@ -48,15 +48,15 @@ export function clusterService(
 ) {
   const { cluster, others, settings, layout, ledger, models } = deps;
 
-  const mapErrors = <T>(doing: Promise<T>): Promise<T> =>
-    doing.catch((error: Error & { code?: string }) => {
+  const mapErrors = <T>(work: Promise<T>): Promise<T> =>
+    work.catch((error: Error & { code?: string }) => {
       const code = CODES[error.code ?? ''];
       throw code ? new AdminRefusal(code, error.message) : toRefusal(error);
     });
 
   const { departureOf, ...leaving } = departures(deps, cluster, others);
 
-  const seen = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
+  const baseStatus = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
     const [view, details, log] = await mapErrors(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
@@ -82,12 +82,12 @@ export function clusterService(
       mayCallOff: details.mayCallOff,
     };
   };
-  const { replacementOf, ...replacing } = replacements(deps, seen);
+  const { replacementOf, ...replacing } = replacements(deps, baseStatus);
 
   return {
     async status(): Promise<ClusterStatus> {
       const [status, uncopied] = await Promise.all([
-        seen(),
+        baseStatus(),
         mapErrors(cluster.view()).then((view) => uncopiedMessages(view, others)),
       ]);
       const warnings = [
@@ -127,7 +127,7 @@ export function clusterService(
         retryFor(
           () => cluster.token(role, metaOf(by)),
           TOKEN_TIMEOUT_MS,
-          ({ code }) => PASSING.has(code),
+          ({ code }) => TRANSIENT_CODES.has(code),
         ),
       );
       return { token: text, expiresAtMs, address: await admittingAddress() };

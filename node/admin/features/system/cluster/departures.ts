@@ -16,9 +16,9 @@ import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-po
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { DepartureRow } from './cluster-types.ts';
 
-const SEEN_MS = 5000; // Time for that gateway to receive the event and act on it.
+const APPLY_TIMEOUT_MS = 5000; // Time for that gateway to receive the event and act on it.
 const POLL_MS = 200;
-const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
+const NO_RESPONSE = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
 
 /** The methods may also reject with ClusterError, like the ledger's calls. */
 export function departures(
@@ -84,11 +84,12 @@ export function departures(
           : { type: 'CallOffDeparture', node, at: by.atMs },
         by,
       );
-      const endMs = performance.now() + SEEN_MS;
+      const endMs = performance.now() + APPLY_TIMEOUT_MS;
       for (;;) {
         const state = await others.drain(node);
         if (state?.draining === on) return state;
-        if (performance.now() > endMs) return state ?? { ...SILENT, waitsFor: `${name} is not responding` };
+        if (performance.now() > endMs)
+          return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };
         await wait(POLL_MS);
       }
     },

@@ -16,7 +16,7 @@ import type { ClusterMemberRow, ClusterStatus, PlannedReplacement } from './clus
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
 
-export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>) {
+export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenStatus>) {
   async function replacementOf(status: SeenStatus): Promise<ReplacementRow | null> {
     if (status.mode === 'single') return null;
     const stored = await deps.ledger.readStream(REPLACEMENT_STREAM);
@@ -46,16 +46,16 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
     },
     /** What replacing `member` (node ID or name) would do. Rejects if it cannot be replaced now or from this gateway. */
     async replacePlan({ member }: { member: string }): Promise<PlannedReplacement> {
-      const status = await seen();
-      const lost = replaceable(status, member);
-      return { node: lost.node, name: lost.name, ...replacementPlan(status, lost) };
+      const status = await readStatus();
+      const target = replaceable(status, member);
+      return { node: target.node, name: target.name, ...replacementPlan(status, target) };
     },
     /**
      * Records the request; the cluster performs every step except joining the new member. Repeating the request resumes
      * an abandoned replacement. With `withoutDrain`, the member need not hand over its messages first.
      */
     async replace({ member, withoutDrain }: { member: string; withoutDrain: boolean }, by: Actor) {
-      const status = await seen();
+      const status = await readStatus();
       const running = await replacementOf(status);
       const isDone = running?.now.stage === 'done';
       if (isDone) await end({ ...by, requestId: `${by.requestId}/end` });
@@ -71,16 +71,16 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
 }
 
 function replaceable({ members, writable, reason }: SeenStatus, request: string): ClusterMemberRow {
-  const lost = members.find(({ node, name }) => node === request || name === request);
-  if (!lost)
+  const target = members.find(({ node, name }) => node === request || name === request);
+  if (!target)
     throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');
-  if (lost.isSelf)
-    throw new AdminRefusal('not-allowed', `Run this on another gateway: this one is ${lost.name}.`);
+  if (target.isSelf)
+    throw new AdminRefusal('not-allowed', `Run this on another gateway: this one is ${target.name}.`);
   if (writable) {
     // The new member would join as a follower, with no voter left to promote it.
-    const isNeeded = rolesAfterRemoval(members, lost, true) === 'only-voter';
+    const isNeeded = rolesAfterRemoval(members, target, true) === 'only-voter';
     if (isNeeded) throw new AdminRefusal('not-allowed', refusedBecause('only-voter').message);
-    return lost;
+    return target;
   }
   const recover = 'If the quorum is lost, run: sealgate cluster recover';
   throw new AdminRefusal('not-writable', `Changes cannot be saved: ${reason}. ${recover}`);

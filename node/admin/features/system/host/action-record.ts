@@ -22,7 +22,7 @@ const RECORD_WAIT_MS = 2000; // A healthy event log takes milliseconds; do not k
 
 export type RecordDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'ledger' | 'log'>;
 
-interface NotedAct {
+interface PendingAction {
   readonly act: MachineAction;
   readonly by: Actor;
 }
@@ -30,8 +30,8 @@ interface NotedAct {
 const fileOf = ({ layout }: RecordDeps): string => join(layout.web, 'machine-acts.json');
 
 /** Oldest first. */
-export const unrecordedActions = (deps: RecordDeps): NotedAct[] =>
-  JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as NotedAct[];
+export const unrecordedActions = (deps: RecordDeps): PendingAction[] =>
+  JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as PendingAction[];
 
 /** Resolves once the action is recorded, or after a timeout. */
 export async function recordAction(deps: RecordDeps, act: MachineAction, by: Actor): Promise<void> {
@@ -48,7 +48,7 @@ export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
   for (const { act, by } of unrecordedActions(deps)) {
     await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
-    const left = unrecordedActions(deps).filter((noted) => noted.by.requestId !== by.requestId);
+    const left = unrecordedActions(deps).filter((pending) => pending.by.requestId !== by.requestId);
     writeDurable(fileOf(deps), JSON.stringify(left));
   }
 }

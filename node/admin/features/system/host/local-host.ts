@@ -15,8 +15,8 @@ import type { MachineRequest, MachineState } from './system-types.ts';
 
 const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
 
-export async function machineState({ layout }: RecordDeps, port: StatusService): Promise<MachineState> {
-  const { hostname, version, spool, queue, processes } = await port.status();
+export async function machineState({ layout }: RecordDeps, service: StatusService): Promise<MachineState> {
+  const { hostname, version, spool, queue, processes } = await service.status();
   const nowMs = Date.now();
   return {
     hostname,
@@ -72,9 +72,9 @@ async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promis
 }
 
 async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<void> {
-  const answer = await supervisorClient(deps.layout).restart(name);
-  if (answer.kind !== 'done') throw new AdminRefusal('not-allowed', answer.problem);
+  const result = await supervisorClient(deps.layout).restart(name);
+  if (result.kind !== 'done') throw new AdminRefusal('not-allowed', result.problem);
   await recordAction(deps, { type: 'ProcessRestarted', process: name }, by);
-  const [failed] = answer.failed;
+  const [failed] = result.failed;
   if (failed) throw new AdminRefusal('not-allowed', `The process ${name} did not restart. ${failed.problem}`);
 }

@@ -11,18 +11,18 @@ import type { RecordDeps } from './action-record.ts';
 import { machineState, runHostAction } from './local-host.ts';
 import { type MachineRequest, type MachineRow, type MachineState, machineRequest } from './system-types.ts';
 
-const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop and a minute to start.
+const REMOTE_ACTION_TIMEOUT_MS = 90_000; // A process has 20 seconds to stop and a minute to start.
 const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
 
 const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
-const questionSchema = z.discriminatedUnion('ask', [
+const requestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('machine') }),
   z.object({ ask: z.literal('machine-act'), request: machineRequest, by: actor }),
 ]);
-type Question = z.infer<typeof questionSchema>;
+type HostRequest = z.infer<typeof requestSchema>;
 
-interface Answer {
+interface HostResponse {
   readonly state?: MachineState;
   readonly refused?: string;
 }
@@ -37,26 +37,26 @@ export function systemService(deps: SystemDeps, status: StatusService) {
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
     if (!isWanted('peer', settings, layout)) return [];
-    const late = wait(MEMBERS_WAIT_MS, null, { ref: false });
-    const view = await Promise.race([cluster.view().catch(() => null), late]);
+    const timeout = wait(MEMBERS_WAIT_MS, null, { ref: false });
+    const view = await Promise.race([cluster.view().catch(() => null), timeout]);
     return view?.members.filter(({ node, role }) => node !== view.self && role !== 'witness') ?? [];
   }
 
-  async function ask(node: string, query: Question, withinMs: number): Promise<Answer | null> {
+  async function call(node: string, query: HostRequest, withinMs: number): Promise<HostResponse | null> {
     const text = await others.waiting(node, JSON.stringify(query), withinMs);
-    return text === null ? null : (JSON.parse(text) as Answer);
+    return text === null ? null : (JSON.parse(text) as HostResponse);
   }
 
   async function peerSince(node: string): Promise<number | null> {
-    const response = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+    const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
     return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
   /** A restarting `peer` cannot return the response, so a new start time serves as confirmation. */
-  async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
+  async function runRemotely(node: string, request: MachineRequest, by: Actor): Promise<HostResponse | null> {
     const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
-    const endMs = performance.now() + ACT_THERE_MS;
-    const response = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+    const endMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
+    const response = await call(node, { ask: 'machine-act', request, by }, REMOTE_ACTION_TIMEOUT_MS);
     if (response !== null || sinceMs === null) return response;
     for (; performance.now() < endMs; await wait(POLL_MS)) {
       if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
@@ -64,7 +64,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     return null;
   }
 
-  async function answer(query: Question): Promise<Answer> {
+  async function handle(query: HostRequest): Promise<HostResponse> {
     try {
       if (query.ask === 'machine') return { state: await machineState(deps, status) };
       await runHostAction(deps, query.request, query.by);
@@ -79,7 +79,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     /** This one first. */
     async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const response = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+        const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: response?.state ?? null };
       });
       const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
@@ -90,15 +90,15 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
-      const response = await actThere(found.node, request, by);
+      const response = await runRemotely(found.node, request, by);
       const silent = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
       const problem = response === null ? silent : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
     /** Handles another gateway's request. Returns null for requests of other kinds. */
     answer(request: unknown): Promise<unknown> | null {
-      const query = questionSchema.safeParse(request);
-      return query.success ? answer(query.data) : null;
+      const query = requestSchema.safeParse(request);
+      return query.success ? handle(query.data) : null;
     },
   };
 }

@@ -13,7 +13,7 @@ import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-cha
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
 
-const ofTrial = z.strictObject({ id: z.uuid(), reason: optionalReason });
+const trialInput = z.strictObject({ id: z.uuid(), reason: optionalReason });
 
 export const networkRouter = router({
   view: read({ access: 'network', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
@@ -36,10 +36,10 @@ export const networkRouter = router({
     .mutation(forwardTo((services) => services.network.try)),
 
   keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
-    .input(ofTrial)
+    .input(trialInput)
     .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.keep({ id }, actorOf(ctx, why))),
 
   undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
-    .input(ofTrial)
+    .input(trialInput)
     .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.undo({ id }, actorOf(ctx, why))),
 });

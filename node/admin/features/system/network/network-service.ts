@@ -25,7 +25,7 @@ export interface NetworkView extends Trials {
 
 const NONE: Trials = { trial: null, last: null };
 /** These processes use a resolver library that reads the name servers only at start. */
-const ASK_DNS = ['fetch', 'send', 'receive'] as const;
+const DNS_CLIENT_PROCESSES = ['fetch', 'send', 'receive'] as const;
 
 /** Returns null if this is not an appliance. */
 export function applianceKeeper(): NetworkDaemon | null {
@@ -33,8 +33,8 @@ export function applianceKeeper(): NetworkDaemon | null {
   return socket ? networkClient(socket) : null;
 }
 
-const trialsOf = async (keeper: NetworkDaemon | null): Promise<Trials> =>
-  (await keeper?.trials().catch(() => null)) ?? NONE;
+const trialsOf = async (daemon: NetworkDaemon | null): Promise<Trials> =>
+  (await daemon?.trials().catch(() => null)) ?? NONE;
 
 /** The first setting that listens on or advertises this address. */
 function settingWith(value: unknown, address: string, path: readonly string[] = []): string | null {
@@ -45,7 +45,7 @@ function settingWith(value: unknown, address: string, path: readonly string[] = 
 }
 
 /** Rejects removing an address in use: the admin UI might still work, so the operator would keep a change that stops mail. */
-function refuseLostListener(
+function checkListenerAddresses(
   settings: Settings,
   state: NetworkState,
   { interfaces = [] }: NetworkChange,
@@ -65,55 +65,56 @@ function refuseLostListener(
   }
 }
 
-export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
-  async function ask<T>(query: (of: NetworkDaemon) => Promise<T>): Promise<T> {
-    if (!keeper)
+export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
+  async function callDaemon<T>(query: (client: NetworkDaemon) => Promise<T>): Promise<T> {
+    if (!daemon)
       throw new AdminRefusal(
         'not-allowed',
         'Network settings can be changed only if Sealgate was installed from its Debian package.',
       );
-    return query(keeper).catch((error: Error) => {
+    return query(daemon).catch((error: Error) => {
       if (!(error instanceof IpcError)) throw error;
-      const away =
+      const notRunning =
         'The network service is not running. On the host, run: systemctl enable --now sealgate-network';
-      throw new AdminRefusal('not-allowed', error.code === 'disconnected' ? away : error.message);
+      throw new AdminRefusal('not-allowed', error.code === 'disconnected' ? notRunning : error.message);
     });
   }
   return {
     async view(): Promise<NetworkView> {
-      const state = await keeper?.state().catch(() => null);
-      if (state) return { state, readOnly: null, ...(await trialsOf(keeper)) };
-      return { state: await readNetwork('/'), readOnly: keeper ? 'not-running' : 'no-appliance', ...NONE };
+      const state = await daemon?.state().catch(() => null);
+      if (state) return { state, readOnly: null, ...(await trialsOf(daemon)) };
+      return { state: await readNetwork('/'), readOnly: daemon ? 'not-running' : 'no-appliance', ...NONE };
     },
     /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
     async try(
       { change, seconds }: { change: NetworkChange; seconds: number },
       by: Actor,
     ): Promise<{ readonly id: string }> {
-      refuseLostListener(deps.settings, await ask((of) => of.state()), change);
+      checkListenerAddresses(deps.settings, await callDaemon((client) => client.state()), change);
       const id = randomUUID();
-      await ask((of) => of.begin({ id, change, seconds }));
+      await callDaemon((client) => client.begin({ id, change, seconds }));
       await recordAction(deps, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
       return { id };
     },
     async keep({ id }: { id: string }, by: Actor) {
-      const { trial } = await ask((of) => of.trials());
-      await ask((of) => of.keep({ id }));
+      const { trial } = await callDaemon((client) => client.trials());
+      await callDaemon((client) => client.keep({ id }));
       await recordAction(deps, { type: 'NetworkChangeKept', trial: id }, by);
-      if (trial?.change.dns) for (const name of ASK_DNS) void supervisorClient(deps.layout).restart(name);
+      if (trial?.change.dns)
+        for (const name of DNS_CLIENT_PROCESSES) void supervisorClient(deps.layout).restart(name);
     },
     async undo({ id }: { id: string }, by: Actor) {
-      await ask((of) => of.undo({ id }));
+      await callDaemon((client) => client.undo({ id }));
       await recordAction(deps, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
     },
   };
 }
 
 /** Returns a function to poll that records automatic rollbacks. The trial's ID makes that idempotent. */
-export function rollbackRecorder(deps: RecordDeps, keeper: NetworkDaemon | null): () => Promise<void> {
+export function rollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon | null): () => Promise<void> {
   let recorded = '';
   return async () => {
-    const { last } = await trialsOf(keeper);
+    const { last } = await trialsOf(daemon);
     if (!last || last.id === recorded || last.end === 'kept' || last.end === 'asked') return;
     const by = {
       actor: 'system',
@@ -127,8 +128,8 @@ export function rollbackRecorder(deps: RecordDeps, keeper: NetworkDaemon | null)
 }
 
 export const networkAlarms =
-  (keeper: NetworkDaemon | null): AlertSource =>
+  (daemon: NetworkDaemon | null): AlertSource =>
   async () => {
-    if ((await trialsOf(keeper)).trial === null) return [];
+    if ((await trialsOf(daemon)).trial === null) return [];
     return [createAlert('amber', 'network-trial')];
   };

@@ -18,13 +18,13 @@ import type { Installed, ServerName } from './server-certificates-types.ts';
 import type { ServerIdentity } from './uploaded-files.ts';
 
 /** The second path applies if each server runs as its own user, which must not read the others' keys. */
-const keptFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
+const managedFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
   join(serverCertificates, `${server}.pem`),
   join(serverCertificates, server, `${server}.pem`),
 ];
 
-export const usesKeptFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
-  keptFiles(layout, server).includes(settings[server]?.tlsCertificate ?? '');
+export const usesManagedFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
+  managedFiles(layout, server).includes(settings[server]?.tlsCertificate ?? '');
 
 export const fingerprintOf = ({ fingerprint256 }: ServerIdentity['certificate']): string =>
   fingerprint256.replaceAll(':', '').toLowerCase();
@@ -39,10 +39,10 @@ async function changeSettings(
   record: () => Promise<void>,
 ): Promise<Installed> {
   const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
-  let wayBack: { path: string; text: string };
+  let rollback: { path: string; text: string };
   try {
     const draft = draftSettings(settings, changes);
-    wayBack = { path: draft.file, text: settingsText(settings) };
+    rollback = { path: draft.file, text: settingsText(settings) };
     writeSettings(draft);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
@@ -51,19 +51,19 @@ async function changeSettings(
     );
     throw new AdminRefusal('not-allowed', `${error.message}. It needs ${lines.join(', ')}, and a restart.`);
   }
-  const answer = await supervisorClient(layout).reload(wayBack);
-  if (answer.kind === 'done' && answer.undone)
+  const result = await supervisorClient(layout).reload(rollback);
+  if (result.kind === 'done' && result.undone)
     throw new AdminRefusal(
       'not-allowed',
-      `The previous settings have been restored. ${answer.failed[0]?.problem}`,
+      `The previous settings have been restored. ${result.failed[0]?.problem}`,
     );
   await record();
-  if (answer.kind !== 'done')
+  if (result.kind !== 'done')
     throw new AdminRefusal(
       'not-allowed',
-      `The certificate is saved and takes effect after a restart. ${answer.problem}`,
+      `The certificate is saved and takes effect after a restart. ${result.problem}`,
     );
-  return { restarts: answer.webFollows };
+  return { restarts: result.webFollows };
 }
 
 export async function installCertificate(
@@ -72,8 +72,8 @@ export async function installCertificate(
   { certificate, pem }: ServerIdentity,
   by: Actor,
 ): Promise<Installed> {
-  const [plain, apart] = keptFiles(deps.layout, server);
-  const file = existsSync(dirname(apart)) ? apart : plain;
+  const [shared, separate] = managedFiles(deps.layout, server);
+  const file = existsSync(dirname(separate)) ? separate : shared;
   writeDurable(file, pem);
   const sha256 = fingerprintOf(certificate);
   const record = (): Promise<void> =>

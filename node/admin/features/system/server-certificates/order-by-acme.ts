@@ -28,10 +28,10 @@ import type { AcmeOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
 const RETRY_MS = 1000;
-const ASKS_MAX = 120; // CAs take seconds; after two minutes it is better to retry later.
+const POLLS_MAX = 120; // CAs take seconds; after two minutes it is better to retry later.
 const CONNECTIONS_MAX = 100; // A CA validates from a handful of locations.
 const REQUEST_TIMEOUT_MS = 10_000;
-const CLOCKS_DIFFER_MS = 5 * 60_000;
+const CLOCK_SKEW_MS = 5 * 60_000;
 const CHALLENGE_PATH = '/.well-known/acme-challenge/';
 
 const orderSchema = z.object({
@@ -53,33 +53,33 @@ const authorizationSchema = z.object({
   ),
 });
 
-interface Visit {
+interface OrderContext {
   readonly session: AcmeSession;
   readonly stopped: AbortSignal;
 }
 
-async function post({ session }: Visit, url: string, payload: object | null): Promise<HttpResponse> {
+async function post({ session }: OrderContext, url: string, payload: object | null): Promise<HttpResponse> {
   const reply = await session.post(url, payload);
   if (!reply.ok) throw toAcmeError(reply.problem);
   return reply.answer;
 }
 
-function understood<T>(schema: z.ZodType<T>, value: unknown): T {
+function parseResponse<T>(schema: z.ZodType<T>, value: unknown): T {
   const read = schema.safeParse(value);
   if (!read.success) throw new Error("the CA's response is not valid ACME (RFC 8555)");
   return read.data;
 }
 
 /** Polls until the resource is no longer pending. */
-async function settled<T extends { status: string }>(
-  visit: Visit,
+async function pollUntilSettled<T extends { status: string }>(
+  context: OrderContext,
   url: string,
   schema: z.ZodType<T>,
 ): Promise<T> {
-  for (let asks = 0; asks < ASKS_MAX; asks += 1) {
-    const found = understood(schema, jsonOf(await post(visit, url, null)));
+  for (let polls = 0; polls < POLLS_MAX; polls += 1) {
+    const found = parseResponse(schema, jsonOf(await post(context, url, null)));
     if (found.status !== 'pending' && found.status !== 'processing') return found;
-    await wait(RETRY_MS, null, { signal: visit.stopped });
+    await wait(RETRY_MS, null, { signal: context.stopped });
   }
   throw new Error('the CA did not complete the request within two minutes');
 }
@@ -103,20 +103,20 @@ async function serveChallenges(
   return () => server.close().closeAllConnections();
 }
 
-async function prove(visit: Visit, url: string, answers: Map<string, string>): Promise<void> {
-  const { status, challenges } = understood(authorizationSchema, jsonOf(await post(visit, url, null)));
+async function authorise(context: OrderContext, url: string, answers: Map<string, string>): Promise<void> {
+  const { status, challenges } = parseResponse(authorizationSchema, jsonOf(await post(context, url, null)));
   if (status === 'valid') return;
   const challenge = challenges.find(({ type }) => type === 'http-01');
   if (!challenge?.token) throw new Error('the CA does not offer an HTTP challenge (http-01)');
-  answers.set(`${CHALLENGE_PATH}${challenge.token}`, `${challenge.token}.${visit.session.thumbprint}`);
-  await post(visit, challenge.url, {});
-  const end = await settled(visit, url, authorizationSchema);
-  if (end.status === 'valid') return;
-  const why = end.challenges.find(({ error }) => error)?.error?.detail ?? end.status;
+  answers.set(`${CHALLENGE_PATH}${challenge.token}`, `${challenge.token}.${context.session.thumbprint}`);
+  await post(context, challenge.url, {});
+  const result = await pollUntilSettled(context, url, authorizationSchema);
+  if (result.status === 'valid') return;
+  const why = result.challenges.find(({ error }) => error)?.error?.detail ?? result.status;
   throw new Error(`the CA could not reach this gateway by name on port 80: ${shortLine(why)}`);
 }
 
-function requestOf(
+function buildCsr(
   names: readonly string[],
   key: { publicKey: KeyObject; privateKey: KeyObject },
 ): Promise<Uint8Array> {
@@ -140,28 +140,28 @@ export async function orderByAcme(
   const answers = new Map<string, string>();
   const close = await serveChallenges(request, answers);
   try {
-    const visit = {
+    const context = {
       session: await openSession(ports, { ...request, url: request.directory }, request),
       stopped,
     };
     const identifiers = request.names.map((value) => ({ type: 'dns', value }));
-    const placed = await post(visit, visit.session.newOrder, { identifiers });
-    const url = understood(httpsUrl, placed.headers.location?.[0]);
-    const { authorizations, finalize } = understood(orderSchema, jsonOf(placed));
-    for (const authorization of authorizations) await prove(visit, authorization, answers);
-    await settled(visit, url, orderSchema);
+    const placed = await post(context, context.session.newOrder, { identifiers });
+    const url = parseResponse(httpsUrl, placed.headers.location?.[0]);
+    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(placed));
+    for (const authorization of authorizations) await authorise(context, authorization, answers);
+    await pollUntilSettled(context, url, orderSchema);
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    await post(visit, finalize, {
-      csr: Buffer.from(await requestOf(request.names, key)).toString('base64url'),
+    await post(context, finalize, {
+      csr: Buffer.from(await buildCsr(request.names, key)).toString('base64url'),
     });
-    const { certificate, error } = await settled(visit, url, orderSchema);
+    const { certificate, error } = await pollUntilSettled(context, url, orderSchema);
     if (!certificate)
       throw new Error(
         `the authority has issued nothing: ${shortLine(error?.detail ?? 'it does not say why')}`,
       );
-    const { bytes } = await post(visit, certificate, null);
+    const { bytes } = await post(context, certificate, null);
     // The CA's clock may be slightly ahead of ours.
-    const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCKS_DIFFER_MS);
+    const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCK_SKEW_MS);
     const missing = request.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the issued certificate does not cover ${missing}`);
     return identity;

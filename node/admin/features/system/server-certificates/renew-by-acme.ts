@@ -6,7 +6,7 @@ import { type AlertSource, createAlert } from '#node/admin/server/api/alert-sour
 import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
-import { installCertificate, usesKeptFile } from './install-certificate.ts';
+import { installCertificate, usesManagedFile } from './install-certificate.ts';
 import { orderByAcme } from './order-by-acme.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
 
@@ -19,7 +19,9 @@ export type RenewalDeps = RecordDeps & ConnectorPorts;
 /** Also null if the operator has since configured other files in `sealgate.yaml`, or removed the server. */
 export function activeOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
   const order = settings[server] ? readAcmeOrder(layout, server) : null;
-  return order?.hasIssued && order.problem === '' && !usesKeptFile(settings, layout, server) ? null : order;
+  return order?.hasIssued && order.problem === '' && !usesManagedFile(settings, layout, server)
+    ? null
+    : order;
 }
 
 async function run(
@@ -30,11 +32,11 @@ async function run(
 ): Promise<void> {
   const { layout, log, nowMs } = deps;
   // An operator may change the order while the CA is processing it.
-  const stands = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
-  let noted = order;
+  const isCurrent = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
+  let saved = order;
   try {
     const identity = await orderByAcme(deps, order, stopped);
-    if (!stands()) return;
+    if (!isCurrent()) return;
     const [fromMs, toMs] = [
       identity.certificate.validFromDate.getTime(),
       identity.certificate.validToDate.getTime(),
@@ -47,18 +49,18 @@ async function run(
       atMs: nowMs(),
     };
     // Save before installing, which may restart this process.
-    noted = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
-    saveAcmeOrder(layout, server, noted);
+    saved = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
+    saveAcmeOrder(layout, server, saved);
     await installCertificate(deps, { server, source: 'acme' }, identity, by);
   } catch (error) {
-    if (!stands() || (stopped.aborted && noted === order)) return;
+    if (!isCurrent() || (stopped.aborted && saved === order)) return;
     const { message: problem } = error as Error;
     log.error({ server, problem }, 'ACME certificate order failed');
     const askAtMs = error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
     const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
     // If the certificate was issued but could not be installed, do not keep reordering it.
-    const dueAtMs = noted === order ? nowMs() + waitMs : noted.dueAtMs;
-    saveAcmeOrder(layout, server, { ...noted, dueAtMs, failures: order.failures + 1, problem });
+    const dueAtMs = saved === order ? nowMs() + waitMs : saved.dueAtMs;
+    saveAcmeOrder(layout, server, { ...saved, dueAtMs, failures: order.failures + 1, problem });
   }
 }
 

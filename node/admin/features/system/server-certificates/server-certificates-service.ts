@@ -13,7 +13,7 @@ import {
   fingerprintOf,
   installCertificate,
   installOwnAuthority,
-  usesKeptFile,
+  usesManagedFile,
 } from './install-certificate.ts';
 import { activeOrder } from './renew-by-acme.ts';
 import {
@@ -48,7 +48,7 @@ function orNull<T>(read: () => T): T | null {
   }
 }
 
-function shownIn(path: string): ShownCertificate {
+function describeCertificate(path: string): ShownCertificate {
   const pem = Buffer.from(readPemFile(path));
   const certificate = new X509Certificate(pem);
   return {
@@ -68,13 +68,13 @@ function rowOf(deps: ServerDeps, server: ServerName): ServerRow {
       ? certificatePath(layout[OWN_FOLDERS[server]])
       : undefined;
   const order = activeOrder(deps, server);
-  const kept = order?.hasIssued ? 'acme' : 'uploaded';
-  const ofFile = usesKeptFile(settings, layout, server) ? kept : 'files';
+  const managedSource = order?.hasIssued ? 'acme' : 'uploaded';
+  const ofFile = usesManagedFile(settings, layout, server) ? managedSource : 'files';
   const path = file ?? own;
   return {
     server,
     source: file ? ofFile : own ? 'own-ca' : 'none',
-    certificate: path ? orNull(() => shownIn(path)) : null,
+    certificate: path ? orNull(() => describeCertificate(path)) : null,
     mayUseOwnAuthority: hasOwnFolder(server),
     acme: order && {
       directory: order.directory,
@@ -89,7 +89,7 @@ function rowOf(deps: ServerDeps, server: ServerName): ServerRow {
 }
 
 /** With HSTS, a browser that knows this server allows no exception for a name mismatch (RFC 6797 §12.1). */
-function refuseOtherName(deps: ServerDeps, server: ServerName, certificate: X509Certificate): void {
+function checkNames(deps: ServerDeps, server: ServerName, certificate: X509Certificate): void {
   const before = rowOf(deps, server).certificate?.names ?? [];
   const isOwnName = server === 'web' || server === 'receive';
   const known = [...new Set([...before, ...(isOwnName ? [deps.settings.hostname] : [])])];
@@ -113,8 +113,8 @@ async function orderOf(
   const { server, trusted, account, ...options } = request;
   const sealed = (secret: string): Promise<string> =>
     keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
-  const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
-  if (given?.length === 0)
+  const trustedCas = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
+  if (trustedCas?.length === 0)
     throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');
   // Keep the account and its settings if the CA is unchanged.
   const before = readAcmeOrder(layout, server);
@@ -124,7 +124,7 @@ async function orderOf(
   return {
     ...options,
     id,
-    trust: given?.map(({ der }) => new X509Certificate(der).toString()).join('') ?? same?.trust ?? null,
+    trust: trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('') ?? same?.trust ?? null,
     key: same?.key ?? (await sealed(JSON.stringify(newKey()))),
     user: account ? { name: account.id, password: await sealed(account.key) } : (same?.user ?? null),
     dueAtMs: nowMs(),
@@ -136,7 +136,7 @@ async function orderOf(
 
 export function serverCertificatesService(deps: ServerDeps) {
   const { settings, layout, nowMs } = deps;
-  function refuseAbsent(server: ServerName): void {
+  function requireServer(server: ServerName): void {
     if (!settings[server])
       throw new AdminRefusal('unknown', `This gateway has no ${server}: add it to its settings first.`);
   }
@@ -150,15 +150,15 @@ export function serverCertificatesService(deps: ServerDeps) {
       rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(deps, server)),
     }),
     async upload({ server, files, password, otherName }: UploadRequest, by: Actor): Promise<Installed> {
-      refuseAbsent(server);
+      requireServer(server);
       const bytes = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
       const identity = identityIn(bytes, password, keyInUse(server), nowMs());
-      if (!otherName) refuseOtherName(deps, server, identity.certificate);
+      if (!otherName) checkNames(deps, server, identity.certificate);
       saveAcmeOrder(layout, server, null);
       return installCertificate(deps, { server, source: 'uploaded' }, identity, by);
     },
     async useOwnAuthority({ server }: { server: ServerName }, by: Actor): Promise<Installed> {
-      refuseAbsent(server);
+      requireServer(server);
       if (!hasOwnFolder(server))
         throw new AdminRefusal(
           'not-allowed',
@@ -171,7 +171,7 @@ export function serverCertificatesService(deps: ServerDeps) {
     /** Resolves once the order is saved; poll `list` for progress. The current certificate stays until the new one is issued. */
     async order(request: AcmeRequest, by: Actor) {
       const { server, directory, names } = request;
-      refuseAbsent(server);
+      requireServer(server);
       saveAcmeOrder(layout, server, await orderOf(deps, request, by.requestId));
       await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, by);
     },

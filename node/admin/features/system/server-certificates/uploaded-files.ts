@@ -25,7 +25,7 @@ interface Contents {
   readonly keys: KeyObject[];
 }
 
-const wrong = (message: string): AdminRefusal => new AdminRefusal('malformed', message);
+const malformed = (message: string): AdminRefusal => new AdminRefusal('malformed', message);
 const wrongPassword = (): AdminRefusal =>
   new AdminRefusal('wrong-password', 'The key is password-protected, and the password is incorrect.');
 
@@ -47,14 +47,14 @@ function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
       // Try the next format.
     }
   }
-  throw key.includes('ENCRYPTED') ? wrongPassword() : wrong('The private key cannot be read.');
+  throw key.includes('ENCRYPTED') ? wrongPassword() : malformed('The private key cannot be read.');
 }
 
 function contentsOf(files: readonly Uint8Array[], password: string): Contents {
   const found: Contents = { certificates: [], keys: [] };
   const add = (der: Uint8Array): number => found.certificates.push(new X509Certificate(der));
   for (const part of files.flatMap(readKeyFile)) {
-    if (part.kind === 'unreadable') throw wrong(`${part.name}: ${part.reason}.`);
+    if (part.kind === 'unreadable') throw malformed(`${part.name}: ${part.reason}.`);
     if (part.kind === 'private-key') found.keys.push(keyOf(part.octets, password));
     if (part.kind === 'certificates') for (const { der } of readableCertificates([part.octets])) add(der);
     if (part.kind !== 'pkcs12') continue;
@@ -65,49 +65,49 @@ function contentsOf(files: readonly Uint8Array[], password: string): Contents {
   return found;
 }
 
-function readable(files: readonly Uint8Array[], password: string): Contents {
+function parseFiles(files: readonly Uint8Array[], password: string): Contents {
   try {
     return contentsOf(files, password);
   } catch (error) {
     if (error instanceof AdminRefusal) throw error;
     if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPassword();
-    throw wrong(`A file cannot be read: ${(error as Error).message}`);
+    throw malformed(`A file cannot be read: ${(error as Error).message}`);
   }
 }
 
-const issues = (issuer: X509Certificate, certificate: X509Certificate): boolean =>
+const isIssuerOf = (issuer: X509Certificate, certificate: X509Certificate): boolean =>
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
 /** RFC 8446 §4.4.2: each certificate certifies the previous one. The root is omitted, since clients that trust it have it. */
 function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs: number): X509Certificate[] {
   const chain = [first];
-  for (let last = first; !issues(last, last); ) {
+  for (let last = first; !isIssuerOf(last, last); ) {
     const below = last;
     const next = all.find(
-      (item) => !chain.includes(item) && issues(item, below) && item.validToDate.getTime() > nowMs,
+      (item) => !chain.includes(item) && isIssuerOf(item, below) && item.validToDate.getTime() > nowMs,
     );
-    if (!next || issues(next, next)) break;
+    if (!next || isIssuerOf(next, next)) break;
     chain.push(next);
     last = next;
   }
   return chain;
 }
 
-function refuseUnfit(
+function checkUsable(
   { validFromDate, validToDate, keyUsage, publicKey }: X509Certificate,
   nowMs: number,
 ): void {
   const day = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
-  if (validToDate.getTime() <= nowMs) throw wrong(`The certificate expired on ${day(validToDate)} UTC.`);
+  if (validToDate.getTime() <= nowMs) throw malformed(`The certificate expired on ${day(validToDate)} UTC.`);
   if (validFromDate.getTime() > nowMs)
-    throw wrong(`The certificate is not valid before ${day(validFromDate)} UTC.`);
+    throw malformed(`The certificate is not valid before ${day(validFromDate)} UTC.`);
   // Node exposes the extended key usage under this name.
   if (keyUsage && !keyUsage.includes(OID.serverAuth))
-    throw wrong(
+    throw malformed(
       'The certificate is not valid for a TLS server. Ask the CA for one with "server authentication".',
     );
   if ((publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN)
-    throw wrong(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
+    throw malformed(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
 }
 
 /** `keyInUse` is used if the files contain no key, as after a renewal with the same key. */
@@ -117,8 +117,8 @@ export function identityIn(
   keyInUse: KeyObject | null,
   nowMs: number,
 ): ServerIdentity {
-  const { certificates, keys } = readable(files, password);
-  if (certificates.length === 0) throw wrong('There is no certificate in these files.');
+  const { certificates, keys } = parseFiles(files, password);
+  if (certificates.length === 0) throw malformed('There is no certificate in these files.');
   const candidates = keys.length === 0 && keyInUse ? [keyInUse] : keys;
   const [pair] = certificates
     .flatMap((certificate) =>
@@ -126,13 +126,13 @@ export function identityIn(
     )
     .sort((a, b) => b.certificate.validToDate.getTime() - a.certificate.validToDate.getTime());
   if (!pair)
-    throw wrong(
+    throw malformed(
       keys.length === 0
         ? 'The private key of this certificate is missing. Add its file.'
         : 'The private key does not match this certificate. Use the key with which it was requested.',
     );
   const { certificate, key } = pair;
-  refuseUnfit(certificate, nowMs);
+  checkUsable(certificate, nowMs);
   const pem = [
     ...chainOf(certificate, certificates, nowMs),
     key.export({ type: 'pkcs8', format: 'pem' }),
@@ -140,7 +140,7 @@ export function identityIn(
   try {
     createSecureContext({ cert: pem, key: pem });
   } catch (error) {
-    throw wrong(`TLS cannot use this certificate: ${(error as Error).message}`);
+    throw malformed(`TLS cannot use this certificate: ${(error as Error).message}`);
   }
   return { certificate, pem };
 }

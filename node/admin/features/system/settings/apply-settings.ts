@@ -17,7 +17,7 @@ import {
   writeSettings,
 } from '#node/platform/config/edit-settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { refusing } from './guarded-draft.ts';
+import { withSettingsErrors } from './guarded-draft.ts';
 import { differenceOf, entriesOf, withoutPasswords } from './settings-entries.ts';
 import type { SettingsOutcome } from './settings-types.ts';
 
@@ -40,7 +40,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   const stream = settingsStream(settings.node);
   let isBusy = true;
 
-  async function putBack(problem: string): Promise<SettingsOutcome> {
+  async function recordRollback(problem: string): Promise<SettingsOutcome> {
     const at = Date.now();
     const meta = { requestId: randomUUID(), actor: 'system', reason: 'the change did not work', atMs: at };
     await execute(ledger, settingsDecider, stream, { type: 'PutBackSettings', problem, at }, meta).catch(
@@ -58,7 +58,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     const change = foldStream(settingsDecider, await ledger.readStream(stream));
     const now = new Map(entriesOf(settingsText(settings)).map(({ name, value }) => [name, value]));
     const isUndone = change?.entries.every(({ name, before }) => now.get(name) === before);
-    if (isUndone && change?.problem === null) await putBack(problemIn(last));
+    if (isUndone && change?.problem === null) await recordRollback(problemIn(last));
   }
   const follow = (): void =>
     void followRestart()
@@ -73,19 +73,19 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     if (entries.length === 0) return { kind: 'unchanged', problem: '' };
     await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries, at: by.atMs }, by);
     try {
-      refusing(() => writeSettings(draft));
+      withSettingsErrors(() => writeSettings(draft));
     } catch (error) {
-      await putBack((error as Error).message);
+      await recordRollback((error as Error).message);
       throw error;
     }
-    const answer = await supervisor.reload({ path: draft.file, text: draft.before });
-    if (answer.kind === 'units') return { kind: 'written', problem: answer.problem };
-    if (answer.kind === 'refused') {
-      refusing(() => restorePreviousSettings(settings));
-      return putBack(answer.problem);
+    const result = await supervisor.reload({ path: draft.file, text: draft.before });
+    if (result.kind === 'units') return { kind: 'written', problem: result.problem };
+    if (result.kind === 'refused') {
+      withSettingsErrors(() => restorePreviousSettings(settings));
+      return recordRollback(result.problem);
     }
-    if (answer.undone) return putBack(problemIn(answer));
-    return { kind: answer.webFollows ? 'restarting' : 'in-force', problem: '' };
+    if (result.undone) return recordRollback(problemIn(result));
+    return { kind: result.webFollows ? 'restarting' : 'in-force', problem: '' };
   }
 
   return {

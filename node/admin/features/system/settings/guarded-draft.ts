@@ -13,7 +13,7 @@ import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withoutPasswords } from './settings-entries.ts';
 
 /** Converts a SettingsError to an AdminRefusal. */
-export function refusing<T>(work: () => T): T {
+export function withSettingsErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
@@ -23,11 +23,11 @@ export function refusing<T>(work: () => T): T {
   }
 }
 
-const newOnes = <T>(before: readonly T[], after: readonly T[]): T[] =>
+const addedItems = <T>(before: readonly T[], after: readonly T[]): T[] =>
   after.filter((item) => !before.some((known) => isDeepStrictEqual(known, item)));
 
 /** The settings as written. Demo mode ignores the routes, but they apply once it ends. */
-function written(text: string): Settings {
+function parseWritten(text: string): Settings {
   const yaml = readYaml(text, { isLenient: true });
   return settingsSchema.parse(('value' in yaml && yaml.value) || {});
 }
@@ -40,7 +40,7 @@ const filesIn = (settings: Settings) =>
   }));
 
 /** Where a password is sent, and how it is protected in transit. */
-const passwordWays = ({ send }: Settings): unknown[] =>
+const passwordRoutes = ({ send }: Settings): unknown[] =>
   send.routes
     .filter(({ passwordFile }) => passwordFile !== undefined)
     .map(({ passwordFile, user, host, otherHosts, port, tls, domain }) => ({
@@ -50,8 +50,8 @@ const passwordWays = ({ send }: Settings): unknown[] =>
 
 function listenerProblem(before: Settings, after: Settings): string | null {
   const { listeners, submission } = after.receive;
-  const reachable = newOnes(before.receive.listeners, listeners).filter((l) => !isLoopback(l.address));
-  const opened = newOnes([before.receive.submission], [submission]).filter(
+  const reachable = addedItems(before.receive.listeners, listeners).filter((l) => !isLoopback(l.address));
+  const opened = addedItems([before.receive.submission], [submission]).filter(
     (s) => s && !isLoopback(s.address),
   );
   if (after.tryOut && reachable.length + opened.length > 0)
@@ -65,13 +65,16 @@ function listenerProblem(before: Settings, after: Settings): string | null {
 }
 
 function problemOf(draft: SettingsDraft): string | null {
-  const [before, after] = [written(draft.before), written(draft.after)];
-  const [file] = newOnes(filesIn(before), filesIn(after));
+  const [before, after] = [parseWritten(draft.before), parseWritten(draft.after)];
+  const [file] = addedItems(filesIn(before), filesIn(after));
   if (file) return `${file.name}: files and programs can be set only on the host, in ${draft.file}`;
-  if (newOnes(passwordWays(before), passwordWays(after)).length > 0)
+  if (addedItems(passwordRoutes(before), passwordRoutes(after)).length > 0)
     return `send.routes: the file, server, user and TLS mode of a route with a password can be set only on the host, in ${draft.file}`;
-  const [was, is] = [before.fetch.proxy, after.fetch.proxy];
-  if (is?.passwordFile !== undefined && (is.url !== was?.url || is.user !== was.user))
+  const [oldProxy, newProxy] = [before.fetch.proxy, after.fetch.proxy];
+  if (
+    newProxy?.passwordFile !== undefined &&
+    (newProxy.url !== oldProxy?.url || newProxy.user !== oldProxy.user)
+  )
     return `fetch.proxy: the address and user of a proxy with a password can be changed only on the host, in ${draft.file}`;
   if (after.hostname !== before.hostname && !isHostName(after.hostname))
     return 'hostname: enter a name such as gateway.example.org';
@@ -80,7 +83,7 @@ function problemOf(draft: SettingsDraft): string | null {
 
 /** Throws AdminRefusal. Never opens a file that the settings did not already name. */
 export function guardedDraft(running: Settings, changes: readonly EntryChange[]): SettingsDraft {
-  return refusing(() => {
+  return withSettingsErrors(() => {
     const draft = draftSettings(running, changes);
     const problem = problemOf(draft);
     if (problem !== null) throw new SettingsError(`${problem}.`);

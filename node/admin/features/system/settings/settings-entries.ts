@@ -22,7 +22,7 @@ const SYSTEM = `
   spool.shadow spool.selfFenceGraceMs
   alarms.raiseAfterMs alarms.endAfterMs alarms.remindAfterMs alarms.pageUrl`;
 
-const kept = (names: string, keeper: Keeper): [string, Keeper][] =>
+const managedBy = (names: string, keeper: Keeper): [string, Keeper][] =>
   names
     .trim()
     .split(/\s+/)
@@ -34,8 +34,8 @@ const kept = (names: string, keeper: Keeper): [string, Keeper][] =>
  * would discard a production gateway's mail.
  */
 export const KEEPERS: ReadonlyMap<string, Keeper> = new Map([
-  ...kept(NETWORK, 'network'),
-  ...kept(SYSTEM, 'system'),
+  ...managedBy(NETWORK, 'network'),
+  ...managedBy(SYSTEM, 'system'),
 ]);
 
 /** An optional section counts as one entry, and so does a list. */
@@ -52,7 +52,7 @@ export const ENTRY_NAMES: readonly string[] = namesIn(settingsSchema, []);
 export const withoutPasswords = (text: string): string =>
   text.replace(/(?<=\/\/)[^\s/]+@|[^\s/:@'"]+:[^\s/@]+@/g, '***@');
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return '';
   return withoutPasswords(stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd());
 }
@@ -72,13 +72,17 @@ export function entriesOf(text: string): SettingsEntry[] {
   const of = valuesOf(text);
   return ENTRY_NAMES.map((name) => {
     const { value, isWritten } = of(name);
-    return { name, value: shown(value), isWritten, keeper: KEEPERS.get(name) ?? null };
+    return { name, value: formatValue(value), isWritten, keeper: KEEPERS.get(name) ?? null };
   });
 }
 
 export function differenceOf({ before, after }: { before: string; after: string }): ChangedEntry[] {
-  const [was, is] = [valuesOf(before), valuesOf(after)];
-  return ENTRY_NAMES.filter((name) => JSON.stringify(was(name).value) !== JSON.stringify(is(name).value)).map(
-    (name) => ({ name, before: shown(was(name).value), after: shown(is(name).value) }),
-  );
+  const [oldValue, newValue] = [valuesOf(before), valuesOf(after)];
+  return ENTRY_NAMES.filter(
+    (name) => JSON.stringify(oldValue(name).value) !== JSON.stringify(newValue(name).value),
+  ).map((name) => ({
+    name,
+    before: formatValue(oldValue(name).value),
+    after: formatValue(newValue(name).value),
+  }));
 }

@@ -22,9 +22,9 @@ const ownAddresses = (): string[] =>
 
 /** Returns a finding if DNS does not respond. */
 async function records<T>({ fetch }: CheckDeps, name: string, type: RecordType): Promise<T[] | Finding> {
-  const end = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
-  if (end.kind === 'ok') return end.records as T[];
-  return end.kind === 'none' ? [] : found('dns-silent', name, end.detail);
+  const result = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
+  if (result.kind === 'ok') return result.records as T[];
+  return result.kind === 'none' ? [] : found('dns-silent', name, result.detail);
 }
 
 async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
@@ -65,7 +65,7 @@ function checkPort({ receive, web }: Settings, host: string, port: number): Prom
 }
 
 /** Where the gateway serves its own CRL; null if the CRL URL names another server. */
-export function listListener({ authority, listen }: Answers, hostname: string) {
+export function crlListener({ authority, listen }: Answers, hostname: string) {
   if (authority?.kind !== 'own' || !listen) return null;
   const url = new URL(authority.crlUrl);
   const isHere = url.hostname === hostname.toLowerCase();
@@ -123,7 +123,7 @@ export async function checkAnswers(
   }
 
   const { listen } = request;
-  const list = request.authority ? listListener(all, hostname) : null;
+  const list = request.authority ? crlListener(all, hostname) : null;
   const findings = await Promise.all([
     ...(request.hostname ? [checkName(deps, request.hostname)] : []),
     ...(request.domains ?? []).map((domain) => checkDomain(deps, domain, hostname)),

@@ -99,9 +99,9 @@ export interface Finding {
   readonly text: string;
 }
 
-export function found(code: Finding['code'], name = '', seen = ''): Finding {
-  const [tone, words] = FINDINGS[code];
-  const detail = seen.slice(0, DETAIL_CHARS_MAX).replace(/\p{Cc}+/gu, ' ');
-  const text = words.replace(/\{\{(name|detail)\}\}/g, (_, place) => (place === 'name' ? name : detail));
+export function found(code: Finding['code'], name = '', observed = ''): Finding {
+  const [tone, template] = FINDINGS[code];
+  const detail = observed.slice(0, DETAIL_CHARS_MAX).replace(/\p{Cc}+/gu, ' ');
+  const text = template.replace(/\{\{(name|detail)\}\}/g, (_, place) => (place === 'name' ? name : detail));
   return { code, tone, name, detail, text };
 }

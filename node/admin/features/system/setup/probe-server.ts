@@ -27,7 +27,7 @@ async function open({ host, port, tls }: Server, { hostname, send }: ProbeOption
 
 const causeOf = (error: unknown): string => (error as { reply?: string }).reply ?? (error as Error).message;
 
-function unreached(server: Server, error: unknown): Finding {
+function connectionFinding(server: Server, error: unknown): Finding {
   const [name, cause] = [serverName(server), causeOf(error).replace(`${server.host}:${server.port}: `, '')];
   if (cause === 'ECONNREFUSED') return found('server-closed', name);
   if (cause === 'ENOTFOUND') return found('name-unknown', server.host);
@@ -37,7 +37,7 @@ function unreached(server: Server, error: unknown): Finding {
 }
 
 /** Resolves to null if a session can be opened at this TLS level. */
-const faultAt = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<unknown> =>
+const tryConnect = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<unknown> =>
   open({ ...server, tls }, options).then(
     (session) => {
       session.quit();
@@ -48,18 +48,18 @@ const faultAt = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<
 
 async function tlsOf(server: Server, options: ProbeOptions): Promise<Finding[]> {
   const name = serverName(server);
-  const unverified = await faultAt(server, 'verified', options);
+  const unverified = await tryConnect(server, 'verified', options);
   if (unverified === null) return [found('tls-verified', name)];
-  const unusable = await faultAt(server, 'mandatory', options);
-  const seen =
+  const unusable = await tryConnect(server, 'mandatory', options);
+  const findings =
     unusable === null
       ? found('tls-unverified', name, causeOf(unverified))
       : found('tls-none', name, causeOf(unusable));
   const isEnough = server.tls !== 'verified' && (server.tls !== 'mandatory' || unusable === null);
-  return isEnough ? [seen] : [seen, found('tls-too-weak', name)];
+  return isEnough ? [findings] : [findings, found('tls-too-weak', name)];
 }
 
-async function takes(
+async function checkRecipients(
   server: Server,
   options: ProbeOptions,
   sender: string,
@@ -67,10 +67,10 @@ async function takes(
 ): Promise<Finding[]> {
   const session = await open(server, options);
   try {
-    const greeted = await session.ask(`MAIL FROM:<${sender}>`);
+    const senderReply = await session.ask(`MAIL FROM:<${sender}>`);
     const all: Finding[] = [];
     for (const address of to) {
-      const reply = greeted.startsWith('2') ? await session.ask(`RCPT TO:<${address}>`) : greeted;
+      const reply = senderReply.startsWith('2') ? await session.ask(`RCPT TO:<${address}>`) : senderReply;
       all.push(reply.startsWith('2') ? found('takes', address) : found('takes-not', address, reply));
     }
     return all;
@@ -85,12 +85,14 @@ export async function probeServer(
   options: ProbeOptions,
   { sender, recipients }: { readonly sender: string; readonly recipients: readonly string[] },
 ): Promise<Finding[]> {
-  const fault = await faultAt(server, 'none', options);
-  if (fault !== null) return [unreached(server, fault)];
-  const seen = [found('server-answers', serverName(server)), ...(await tlsOf(server, options))];
-  if (recipients.length === 0 || seen.some(({ tone }) => tone === 'bad')) return seen;
-  const taken = await takes(server, options, sender, recipients).catch((error) => [unreached(server, error)]);
-  return [...seen, ...taken];
+  const fault = await tryConnect(server, 'none', options);
+  if (fault !== null) return [connectionFinding(server, fault)];
+  const findings = [found('server-answers', serverName(server)), ...(await tlsOf(server, options))];
+  if (recipients.length === 0 || findings.some(({ tone }) => tone === 'bad')) return findings;
+  const taken = await checkRecipients(server, options, sender, recipients).catch((error) => [
+    connectionFinding(server, error),
+  ]);
+  return [...findings, ...taken];
 }
 
 /** Submits a message whose lines must not start with a dot. Returns null if it was accepted, otherwise the reason. */

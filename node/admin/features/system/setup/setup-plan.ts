@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
-import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
+import { guardedDraft, withSettingsErrors } from '#node/admin/features/system/settings/guarded-draft.ts';
 import { differenceOf, valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -22,7 +22,7 @@ import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { isLoopback, routeDomain } from '#node/platform/config/written-settings.ts';
-import { listListener, loopsIn } from './check-answers.ts';
+import { crlListener, loopsIn } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
 import type { Server } from './probe-server.ts';
 import type { SetupPlan } from './setup-types.ts';
@@ -88,7 +88,7 @@ export function settingsFromAnswers(answers: Answers, situation: Situation): Ent
     for (const key of ['organization', 'country', 'crlUrl'] as const) wanted[`ca.${key}`] = authority[key];
   }
   if (!situation.staysTryOut) {
-    const list = listListener(answers, hostname ?? String(of('hostname').value));
+    const list = crlListener(answers, hostname ?? String(of('hostname').value));
     if (list && situation.namesAuthority && !of('web.crl').isWritten) wanted['web.crl'] = list;
     wanted['receive.listeners'] = listeners(of('receive.listeners').value as Row[], answers);
     wanted['send.routes'] = routes(of('send.routes').value as Row[], answers, situation.domains);
@@ -104,7 +104,7 @@ export const EXAMPLE = settingsSchema.parse({});
 export const domainsOf = ({ models }: ServiceDeps): string[] =>
   [...models.people.domains()].map(({ domain }) => domain);
 
-export async function presentAuthority(deps: ServiceDeps) {
+export async function currentAuthority(deps: ServiceDeps) {
   const { settings, layout } = deps;
   const root = await readAuthority(deps);
   const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
@@ -148,21 +148,21 @@ export interface Planned {
   readonly book: RuleSet | null;
 }
 
-export async function planned(deps: ServiceDeps, answers: Answers, leaveTryOut: boolean): Promise<Planned> {
+export async function planSetup(deps: ServiceDeps, answers: Answers, leaveTryOut: boolean): Promise<Planned> {
   const { settings, models } = deps;
   const leavesTryOut = settings.tryOut && leaveTryOut;
   const staysTryOut = settings.tryOut && !leaveTryOut;
-  const [present, wanted] = [domainsOf(deps), answers.domains ?? []];
-  const removedDomains = present.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !wanted.includes(d));
-  const addedDomains = wanted.filter((domain) => !present.includes(domain));
-  const domains = [...present, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
+  const [current, wanted] = [domainsOf(deps), answers.domains ?? []];
+  const removedDomains = current.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !wanted.includes(d));
+  const addedDomains = wanted.filter((domain) => !current.includes(domain));
+  const domains = [...current, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
 
-  const root = await presentAuthority(deps);
+  const root = await currentAuthority(deps);
   const own = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
   const isNew = own && (['organization', 'country', 'crlUrl'] as const).some((key) => own[key] !== root[key]);
   const isExample = leavesTryOut && !own && root.organization === EXAMPLE.ca.organization;
 
-  const text = refusing(() => settingsText(settings));
+  const text = withSettingsErrors(() => settingsText(settings));
   // A production gateway's other domains may have other servers.
   const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
   const draft = guardedDraft(settings, settingsFromAnswers(answers, situation));

@@ -29,17 +29,17 @@ import { type CheckDeps, checkAnswers } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
 import { internalListener, mailServerConfig } from './mail-server-config.ts';
 import { handOver, type Server, serverName } from './probe-server.ts';
-import { bookOf, domainsOf, EXAMPLE, type Planned, planned, presentAuthority } from './setup-plan.ts';
+import { bookOf, currentAuthority, domainsOf, EXAMPLE, type Planned, planSetup } from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps {
-  readonly taking: SettingsApplier;
+  readonly applier: SettingsApplier;
   readonly people: Pick<UsersService, 'addDomain' | 'removeDomain'>;
   readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
 }
 
 /** Normalises the answers, and rejects invalid ones at their own step rather than at the end. */
-function checked(answers: Answers): Answers {
+function validateAnswers(answers: Answers): Answers {
   const { hostname, domains, mailServer, authority, rules } = answers;
   if (hostname && !(isHostName(hostname) && hostname.includes('.')))
     throw new AdminRefusal('malformed', 'Enter the fully qualified name, such as gateway.example.org.');
@@ -53,29 +53,29 @@ function checked(answers: Answers): Answers {
 }
 
 /** Each command needs its own request ID. */
-const again = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
+const withNewRequestId = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
 
 async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise<void> {
   const { draft, version } = await policy.state();
-  if (draft === null) await policy.saveDraft({ book, version }, again(by));
+  if (draft === null) await policy.saveDraft({ book, version }, withNewRequestId(by));
   else if (!isDeepStrictEqual(draft.book, book))
     throw new AdminRefusal('not-allowed', 'There is a draft rule set. Publish or discard it first.');
-  await policy.publish({ version: draft === null ? version + 1 : version }, again(by));
+  await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(by));
 }
 
 /** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
-async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Actor): Promise<void> {
+async function applyLogChanges(deps: SetupDeps, { plan, draft, book }: Planned, by: Actor): Promise<void> {
   if (book) await publish(deps, book, by);
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
-    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, metaOf(again(by))).catch(
+    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, metaOf(withNewRequestId(by))).catch(
       throwRefusal,
     );
     await awaitReadModels(deps);
   }
-  for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, again(by));
-  for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, again(by));
+  for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, withNewRequestId(by));
+  for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, withNewRequestId(by));
 }
 
 export function setupService(deps: SetupDeps) {
@@ -88,7 +88,7 @@ export function setupService(deps: SetupDeps) {
       const { tryOut, hostname } = settings;
       const domains = domainsOf(deps);
       const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === DEMO_DOMAIN);
-      const { name, mayBeNamed } = await presentAuthority(deps);
+      const { name, mayBeNamed } = await currentAuthority(deps);
       const listener = tryOut ? null : internalListener(settings);
       return {
         ...{ answers, tryOut, hostname, domains, authority: { name, mayBeNamed } },
@@ -97,8 +97,8 @@ export function setupService(deps: SetupDeps) {
         inside: listener && serverName(listener),
       };
     },
-    async answer(given: Answers, by: Actor) {
-      const command = { type: 'AnswerFirstRun', answers: checked(given), at: by.atMs } as const;
+    async answer(answers: Answers, by: Actor) {
+      const command = { type: 'AnswerFirstRun', answers: validateAnswers(answers), at: by.atMs } as const;
       await perform(deps, firstRunDecider, stream, command, by);
     },
     async decline(by: Actor) {
@@ -115,18 +115,18 @@ export function setupService(deps: SetupDeps) {
       answers: Answers;
       partner?: string | undefined;
     }): Promise<readonly Finding[]> {
-      const request = checked(answers);
+      const request = validateAnswers(answers);
       const all = { ...(await run()).answers, ...request };
       return checkAnswers(deps, { asked: request, all, partner: partner ? addressOf(partner) : null });
     },
     plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
-      (await planned(deps, (await run()).answers, leaveTryOut)).plan,
+      (await planSetup(deps, (await run()).answers, leaveTryOut)).plan,
     /** Applies the plan, the settings last. After a failure, calling it again completes the rest. */
     async apply({ leaveTryOut }: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome> {
-      const all = await planned(deps, (await run()).answers, leaveTryOut);
+      const all = await planSetup(deps, (await run()).answers, leaveTryOut);
       const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
       if (bad) throw new AdminRefusal('not-allowed', bad.text);
-      return deps.taking.apply(all.draft, by, () => changeLog(deps, all, by));
+      return deps.applier.apply(all.draft, by, () => applyLogChanges(deps, all, by));
     },
     /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
     sendTestMail: sendTestMail.bind(null, deps),

@@ -17,7 +17,7 @@ import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
-const OBEYED_MS = 2000; // A run level takes effect within a second.
+const RUN_LEVEL_DELAY_MS = 2000; // A run level takes effect within a second.
 
 export type DrainDeps = ServiceDeps & { readonly others: Pick<OthersClient, 'drain'> };
 
@@ -79,14 +79,14 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
     const { mails, runLevel } = await machineState(deps, { status: () => status.status({ quietly: true }) });
     const left = mails.inLine + mails.fresh;
     if (left > 0) return { kind: 'waits', why: `${left} mails are being worked on` };
-    return Date.now() - (runLevel?.sinceMs ?? 0) > OBEYED_MS
+    return Date.now() - (runLevel?.sinceMs ?? 0) > RUN_LEVEL_DELAY_MS
       ? DONE
       : { kind: 'waits', why: 'it stops accepting mail' };
   }
 
-  return async (way: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
-    if (way === 'none') return DONE;
-    return way === 'pause' ? pause() : handOver(upgrade);
+  return async (mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
+    if (mode === 'none') return DONE;
+    return mode === 'pause' ? pause() : handOver(upgrade);
   };
 }
 

@@ -76,22 +76,22 @@ export interface UpgradeStatus {
 
 const TURN_MS = 3000; // The other gateway responds from memory.
 
-const question = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
-const turnAnswer = z.object({ waitsFor: z.string() });
+const requestSchema = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
+const turnResponseSchema = z.object({ waitsFor: z.string() });
 
 export interface Upgrades {
   readonly service: UpgradeService;
   /** Handles another gateway's request. Returns null for requests of other kinds. */
   answer(request: unknown): Promise<unknown> | null;
   /** Call every few seconds. Rejects with the event log's errors. */
-  look(): Promise<void>;
+  poll(): Promise<void>;
 }
 
 type UpgradeDeps = SurveyDeps & DrainDeps;
 
 export function upgrades(deps: UpgradeDeps, status: StatusService, installer: Installer): Upgrades {
   const { models, cluster, others, settings } = deps;
-  const { ownFacts, ...looks } = surveyor(deps, status, installer);
+  const { ownFacts, ...checks } = surveyor(deps, status, installer);
   const job = new UpgradeJob();
   let self: string | undefined;
 
@@ -99,24 +99,24 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
   async function waitOf(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
     const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-turn' }), TURN_MS);
-    return text === null ? null : (turnAnswer.safeParse(JSON.parse(text)).data?.waitsFor ?? null);
+    return text === null ? null : (turnResponseSchema.safeParse(JSON.parse(text)).data?.waitsFor ?? null);
   }
 
   return {
-    service: upgradeService(deps, looks.survey, waitOf),
+    service: upgradeService(deps, checks.survey, waitOf),
     answer(request) {
-      const ask = question.safeParse(request).data?.ask;
-      if (ask === undefined) return null;
-      return ask === 'upgrade-facts' ? ownFacts() : Promise.resolve({ waitsFor: job.waitsFor });
+      const kind = requestSchema.safeParse(request).data?.ask;
+      if (kind === undefined) return null;
+      return kind === 'upgrade-facts' ? ownFacts() : Promise.resolve({ waitsFor: job.waitsFor });
     },
-    async look() {
+    async poll() {
       if (models.upgrade.last === null) return;
       self ??= (await cluster.view()).self;
       const node = self;
       const upgrade = models.upgrade.last; // Read before ending the drain: a step must not see an earlier attempt's drain.
       await endOwnDrain(deps, node);
       await job.poll(upgrade, {
-        ...{ ...looks, node, name: settings.node, version: VERSION, installer },
+        ...{ ...checks, node, name: settings.node, version: VERSION, installer },
         drain: drainFor(deps, status, node),
         answers: async (other) => ((await cluster.view()).quorum ? (await waitOf(other)) !== null : null),
         record: (command) => record(deps, command, byGateway(deps, node)),
@@ -130,7 +130,7 @@ async function record(deps: UpgradeDeps, command: UpgradeCommand, by: Actor): Pr
   await perform(deps, upgradeDecider, UPGRADE_STREAM, command, by);
 }
 
-const mapErrors = <T>(doing: Promise<T>): Promise<T> => doing.catch(throwRefusal);
+const mapErrors = <T>(work: Promise<T>): Promise<T> => work.catch(throwRefusal);
 
 export type UpgradeService = ReturnType<typeof upgradeService>;
 

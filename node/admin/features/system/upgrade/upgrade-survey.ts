@@ -27,10 +27,10 @@ export interface Surveyor {
 }
 
 /** Its methods reject with the ledger's errors. */
-export function surveyor(deps: SurveyDeps, port: StatusService, installer: Installer): Surveyor {
+export function surveyor(deps: SurveyDeps, service: StatusService, installer: Installer): Surveyor {
   const { cluster, ledger, others, settings } = deps;
 
-  async function seen() {
+  async function readCluster() {
     const [view, { engine, settling }, log] = await Promise.all([
       cluster.view(),
       cluster.details(),
@@ -46,7 +46,7 @@ export function surveyor(deps: SurveyDeps, port: StatusService, installer: Insta
       return `its security module is not ready (${status.hsm})`;
     if (!status.log?.writable)
       return `it can make no changes (${status.log?.reason ?? 'its log does not answer'})`;
-    const { view, members } = await seen();
+    const { view, members } = await readCluster();
     const reported = view.members.find(({ node }) => node === view.self)?.version;
     if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
     const own = members.find(({ node }) => node === view.self);
@@ -54,8 +54,8 @@ export function surveyor(deps: SurveyDeps, port: StatusService, installer: Insta
   }
 
   async function ownFacts(): Promise<GatewayFacts> {
-    const [status, { self }] = await Promise.all([port.status({ quietly: true }), cluster.view()]);
-    const installing = await offered(installer);
+    const [status, { self }] = await Promise.all([service.status({ quietly: true }), cluster.view()]);
+    const installing = await installerFacts(installer);
     return {
       ...installing,
       version: VERSION,
@@ -73,23 +73,23 @@ export function surveyor(deps: SurveyDeps, port: StatusService, installer: Insta
 
   return {
     ownFacts,
-    unwell: async () => unwell(await port.status({ quietly: true })),
+    unwell: async () => unwell(await service.status({ quietly: true })),
     async refusesMail() {
       if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
-      const status = await port.status();
+      const status = await service.status();
       if (isReady(status)) return '';
       return ['it accepts no mail', ...allAlerts(status, Date.now()).map(({ code }) => code)].join(', ');
     },
     async survey() {
-      const { view, settling, members } = await seen();
+      const { view, settling, members } = await readCluster();
       const surveyed = members.map(async ({ node, name, role, alive }) => {
-        const isAsked = role !== 'witness' && alive !== false;
+        const isQueried = role !== 'witness' && alive !== false;
         return {
           node,
           name,
           role,
           alive,
-          facts: isAsked ? await (node === view.self ? ownFacts() : factsOf(node)) : null,
+          facts: isQueried ? await (node === view.self ? ownFacts() : factsOf(node)) : null,
         };
       });
       const all = await Promise.all(surveyed);
@@ -108,7 +108,7 @@ function lagOf({ role, behind, engine }: SeenMember): string {
   return role !== 'voter' || (engine?.answers && engine.state === 'voter') ? '' : 'its etcd does not vote';
 }
 
-async function offered(
+async function installerFacts(
   installer: Installer,
 ): Promise<Pick<GatewayFacts, 'offers' | 'isInstalling' | 'unwell'>> {
   if (!installer.isAvailable()) return { offers: null, isInstalling: false, unwell: '' };

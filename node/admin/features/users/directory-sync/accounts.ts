@@ -23,7 +23,7 @@ export const STATE_ATTRIBUTES = [
 ];
 
 const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in [MS-ADTS].
-const LOCKED_FOR_GOOD = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is a password lockout.
+const PERMANENT_LOCK = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is a password lockout.
 const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
 const WINDOWS_TICKS_PER_MS = 10_000;
 const NAME_CHARACTERS_MAX = 64; // The limit of domain/users/person.ts, since the name goes into certificates.
@@ -50,7 +50,7 @@ export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
   return (
     (Number(text('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
     text('nsaccountlock').toLowerCase() === 'true' || // 389 Directory Server and FreeIPA.
-    LOCKED_FOR_GOOD.test(text('pwdaccountlockedtime')) ||
+    PERMANENT_LOCK.test(text('pwdaccountlockedtime')) ||
     (ticks > 0 && WINDOWS_EPOCH_MS + ticks / WINDOWS_TICKS_PER_MS <= atMs) ||
     (days > 0 && days * DAY_MS <= atMs)
   );

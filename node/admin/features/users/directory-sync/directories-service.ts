@@ -15,9 +15,9 @@ import type { Readings } from './readings.ts';
 import {
   haltRefusal,
   planned,
-  publishCondition,
   recordCondition,
   type SyncDeps,
+  sendDirectoryCommand,
   synchronise,
 } from './synchronise.ts';
 import { testServers } from './test-servers.ts';
@@ -31,7 +31,7 @@ export type DirectoriesService = ReturnType<typeof directoriesService>;
 export function directoriesService(deps: Deps) {
   const { models, keys, readings, nowMs } = deps;
 
-  async function sealed(settings: DirectorySettings): Promise<DirectorySettings> {
+  async function sealPassword(settings: DirectorySettings): Promise<DirectorySettings> {
     if (settings.user === null) return settings;
     const { dn, password } = settings.user;
     const data = Buffer.from(password, 'utf8');
@@ -56,7 +56,7 @@ export function directoriesService(deps: Deps) {
     );
   }
 
-  async function tellSilence(name: string, detail: string, by: Actor): Promise<void> {
+  async function recordUnreachable(name: string, detail: string, by: Actor): Promise<void> {
     const known = models.directories.named(name);
     if (!known?.isStarted) return;
     // Another gateway may have synchronised it more recently than this one.
@@ -84,49 +84,50 @@ export function directoriesService(deps: Deps) {
     },
     /** The password is in plaintext. An empty one keeps this directory's stored password, for the same servers. */
     async set({ settings }: { settings: DirectorySettings }, by: Actor) {
-      const isByTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
-      if (settings.publishes !== 'no' && !(settings.user && isByTls))
+      const usesTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
+      if (settings.publishes !== 'no' && !(settings.user && usesTls))
         throw new AdminRefusal(
           'malformed',
           'Publishing certificates requires a bind user and either ldaps:// or StartTLS.',
         );
-      await publishCondition(
+      await sendDirectoryCommand(
         deps,
-        { type: 'SetDirectory', settings: await sealed(settings), at: by.atMs },
+        { type: 'SetDirectory', settings: await sealPassword(settings), at: by.atMs },
         by,
       );
     },
     /** Its lists, users and seats are kept. */
     async remove({ name }: { name: string }, by: Actor) {
       if (models.directories.named(name) === null) throw refusal('no-such-directory');
-      await publishCondition(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
+      await sendDirectoryCommand(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
     },
     /** Records nothing. The directory need not be saved yet. */
-    test: async ({ settings }: { settings: DirectorySettings }) => testServers(deps, await sealed(settings)),
+    test: async ({ settings }: { settings: DirectorySettings }) =>
+      testServers(deps, await sealPassword(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
-      const plan = await readings.inTurn(() => planned(deps, name));
-      if ('failure' in plan) throw silence(causeOf(plan.failure));
+      const plan = await readings.enqueue(() => planned(deps, name));
+      if ('failure' in plan) throw unreachable(causeOf(plan.failure));
       return plan.preview;
     },
     /** `confirmed` means that the operator has reviewed the preview. It is required for the first sync and after a halt. */
     sync: ({ name, confirmed }: { name: string; confirmed: boolean }, by: Actor): Promise<SyncPreview> =>
-      readings.inTurn(async () => {
-        const end = await synchronise(deps, name, confirmed, by);
-        if (end.kind === 'silent') {
-          await tellSilence(name, causeOf(end.failure), by);
-          throw silence(causeOf(end.failure));
+      readings.enqueue(async () => {
+        const result = await synchronise(deps, name, confirmed, by);
+        if (result.kind === 'silent') {
+          await recordUnreachable(name, causeOf(result.failure), by);
+          throw unreachable(causeOf(result.failure));
         }
-        if (end.kind === 'halted') {
-          const { isStarted, halts: reasons } = end.preview;
+        if (result.kind === 'halted') {
+          const { isStarted, halts: reasons } = result.preview;
           if (isStarted) await recordCondition(deps, name, { kind: 'halted', reasons }, by);
-          throw haltRefusal(end.preview);
+          throw haltRefusal(result.preview);
         }
         readings.note(name, nowMs());
-        await recordCondition(deps, name, conditionAfter(end.preview), by);
-        return end.preview;
+        await recordCondition(deps, name, conditionAfter(result.preview), by);
+        return result.preview;
       }),
   };
 }
 
-const silence = (detail: string): AdminRefusal =>
+const unreachable = (detail: string): AdminRefusal =>
   new AdminRefusal('unavailable', `The directory did not respond. ${detail}`);

@@ -67,18 +67,22 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const checked = models.certificates.authorities().some(isRefused) ? null : before;
   for (const [address, { own: entries, shared }] of entriesByPerson(sources)) {
     for (const { name, entry } of shared)
-      if (certificatesIn(models, [entry], []).some((found) => found === null || isOfProgram(models, found)))
+      if (
+        certificatesIn(models, [entry], []).some(
+          (found) => found === null || isClientCertificate(models, found),
+        )
+      )
         passedOver.push({ address: name, why: 'shared-address' });
-    const fit: CertificateFacts[] = [];
+    const usable: CertificateFacts[] = [];
     for (const found of certificatesIn(models, entries, checked?.get(address) ?? [])) {
       if (found === null) passedOver.push({ address, why: 'unreadable' });
-      else if (isOfProgram(models, found)) {
-        const why = whyNot(sources, address, found);
-        if (why === null) fit.push(found.facts);
+      else if (isClientCertificate(models, found)) {
+        const why = rejectionReason(sources, address, found);
+        if (why === null) usable.push(found.facts);
         else passedOver.push({ address, why });
       }
     }
-    const taken = fit.sort(lastingFirst).slice(0, CERTIFICATES_MAX);
+    const taken = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
     for (const facts of taken) if (!models.certificates.get(facts.sha256)) unknown.set(facts.sha256, facts);
     if (taken.length > 0)
       after.set(
@@ -89,16 +93,19 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const changes = [...new Set([...after.keys(), ...before.keys()])]
     .map((address) => ({ address, certificates: after.get(address) ?? [] }))
     .filter(({ address, certificates }) => certificates.join() !== (before.get(address) ?? []).join());
-  const lasts = (sha256: string): boolean => (models.certificates.get(sha256)?.facts.notAfter ?? 0) >= atMs;
-  const vanished = [...before].filter(([address, had]) => !after.has(address) && had.some(lasts)).length;
+  const isUnexpired = (sha256: string): boolean =>
+    (models.certificates.get(sha256)?.facts.notAfter ?? 0) >= atMs;
+  const vanished = [...before].filter(
+    ([address, had]) => !after.has(address) && had.some(isUnexpired),
+  ).length;
   const sizes = { sizeBefore: before.size, size: after.size };
   return { unknown: [...unknown.values()], changes, ...sizes, vanished, passedOver };
 }
 
-const lastingFirst = (a: CertificateFacts, b: CertificateFacts): number =>
+const latestExpiryFirst = (a: CertificateFacts, b: CertificateFacts): number =>
   b.notAfter - a.notAfter || (a.sha256 < b.sha256 ? -1 : 1);
 
-const isOfProgram = (models: Models, { facts }: Found): boolean =>
+const isClientCertificate = (models: Models, { facts }: Found): boolean =>
   !facts.usages.includes('ca') && !isOurs(models, facts);
 
 interface PersonEntries {
@@ -118,10 +125,10 @@ function entriesByPerson({
   const withCertificates = new Map(entries.map((entry) => [entry.dn, entry]));
   const found = new Map<string, PersonEntries>();
   if (withCertificates.size === 0) return found;
-  const isOneOfOurs = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
+  const isInternal = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
   for (const [address, person] of people) {
     const inUse = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
-    if (!inUse.some(({ dn }) => withCertificates.has(dn)) || ![address, ...person.also].some(isOneOfOurs))
+    if (!inUse.some(({ dn }) => withCertificates.has(dn)) || ![address, ...person.also].some(isInternal))
       continue;
     const counting = withAllAddresses(inUse);
     const shared = inUse.flatMap((item) => {
@@ -187,13 +194,13 @@ const isOurs = (models: Models, facts: CertificateFacts): boolean =>
   ownKeyFor(models, facts) !== null ||
   models.certificates.ofKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);
 
-function whyNot(
+function rejectionReason(
   { models, lists, atMs }: CertificateSources,
   address: string,
   { facts, read }: Found,
 ): WhyPassedOver | null {
-  const isTheirs = (item: string): boolean => lists.personOf(item) === address;
-  if (!facts.addresses.some(isTheirs)) return 'other-address';
+  const belongsToUser = (item: string): boolean => lists.personOf(item) === address;
+  if (!facts.addresses.some(belongsToUser)) return 'other-address';
   if (!facts.usages.includes('encrypt')) return 'no-encryption';
   if (facts.notAfter < atMs) return 'expired';
   if (isRefused(models.certificates.get(facts.sha256))) return 'distrusted';

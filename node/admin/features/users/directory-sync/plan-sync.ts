@@ -56,8 +56,8 @@ const hasNoMember = ({
   attributes: { member = [], uniquemember = [], memberuid = [] },
 }: DirectoryEntry): boolean => [...member, ...uniquemember, ...memberuid].every(({ length }) => length === 0);
 
-const FIRST = 20; // Enough for a preview.
-const FEW = 2; // Two users may leave a small company or group on the same day.
+const PREVIEW_ROWS = 20; // Enough for a preview.
+const TOLERATED_LOSS = 2; // Two users may leave a small company or group on the same day.
 
 export interface SyncPlan {
   readonly people: PlannedImport;
@@ -69,7 +69,7 @@ export interface SyncPlan {
 }
 
 type Entries = ReadonlyMap<string, ListEntry>;
-const NOBODY: Entries = new Map();
+const NO_ENTRIES: Entries = new Map();
 const ENCODING = { encoding: 'utf-8', isEncodingAssumed: false };
 const NO_GROUPS = {
   kind: 'groups',
@@ -97,7 +97,7 @@ export function planSync(
   // Group members are resolved against the users from this same sync.
   const directory = people.later;
   const groups = planGroups({ directory, policy: models.policy }, settings, found);
-  const groupsBefore = models.directory.list(groupsList)?.entries ?? NOBODY;
+  const groupsBefore = models.directory.list(groupsList)?.entries ?? NO_ENTRIES;
   const before = membershipOf(people.before, groupsBefore, models.directory);
   const after = membershipOf(people.after, groups?.after ?? groupsBefore, directory);
   const chosen = settings.seats?.groups.map(entryKey) ?? [];
@@ -116,7 +116,7 @@ export function planSync(
   });
   const publishing = planPublishing(models, settings, found, atMs);
   const emptyGroups = emptyOf(settings.seats?.groups ?? [], people.after, after);
-  const smaller = emptier(models, settings, people.before, before, after);
+  const smaller = shrunkGroups(models, settings, people.before, before, after);
   const lost = lostGroups({
     ...{ empty: emptyGroups, found: found.groups, people: [...people.before.keys()], before },
     unfiled: (groups === null ? (seats?.changes ?? []) : []).filter(
@@ -124,13 +124,13 @@ export function planSync(
     ).length,
   });
   const halts = [
-    ...vanishing(settings, people),
+    ...lostUsers(settings, people),
     ...[...smaller, ...lost.filter(({ name }) => !smaller.some((item) => item.name === name))].map((halt) => {
       const written = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
       return { ...halt, name: written.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
-    ...(seats ? unseated(settings, seats) : []),
-    ...uncertified(settings, certificates),
+    ...(seats ? lostSeats(settings, seats) : []),
+    ...lostCertificates(settings, certificates),
     ...[...new Set([people, groups].flatMap((item) => item?.preview.idleRules ?? []))].map(
       (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
     ),
@@ -177,24 +177,29 @@ function emptyOf(
 }
 
 const isMany = (lost: number, size: number, { vanishPercentMax }: DirectorySettings): boolean =>
-  lost > (vanishPercentMax === 0 ? 0 : Math.max(FEW, (size * vanishPercentMax) / 100));
+  lost > (vanishPercentMax === 0 ? 0 : Math.max(TOLERATED_LOSS, (size * vanishPercentMax) / 100));
 
 /** Halts if many users disappear or lose an attribute, which suggests that the bind user has lost read access. */
-function vanishing(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
-  const poorer = change.changed.filter(({ name, attributes }) =>
+function lostUsers(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
+  const lostAttributes = change.changed.filter(({ name, attributes }) =>
     Object.keys(before.get(entryKey(name))?.attributes ?? {}).some(
       (item) => !Object.hasOwn(attributes, item),
     ),
   );
-  const lost = change.gone.length + poorer.length;
+  const lost = change.gone.length + lostAttributes.length;
   if (!isMany(lost, before.size, settings)) return [];
   return [
-    { what: 'people', name: settings.peopleList, before: before.size, after: after.size - poorer.length },
+    {
+      what: 'people',
+      name: settings.peopleList,
+      before: before.size,
+      after: after.size - lostAttributes.length,
+    },
   ];
 }
 
 /** Halts if a group loses many members. Only groups that rules use or that grant seats are checked. */
-function emptier(
+function shrunkGroups(
   { policy }: ReadModels,
   settings: DirectorySettings,
   people: Entries,
@@ -215,19 +220,19 @@ function emptier(
   }
   return [...sizes].flatMap(([name, size]): HaltReason[] => {
     if (!isMany(size.lost, size.before, settings)) return [];
-    if (!seated.has(name) && !referenced.some((isAsked) => isAsked(name))) return [];
+    if (!seated.has(name) && !referenced.some((isReferenced) => isReferenced(name))) return [];
     return [{ what: 'group', name, before: size.before, after: size.before - size.lost }];
   });
 }
 
-function unseated(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
+function lostSeats(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
   const retired = changes.filter(({ kind }) => kind === 'retire').length;
   if (!isMany(retired, sizeBefore, settings)) return [];
   return [{ what: 'seats', name: settings.name, before: sizeBefore, after: sizeBefore - retired }];
 }
 
 /** Halts if many users lose their certificates, since their mail might then be delivered unencrypted. */
-function uncertified(
+function lostCertificates(
   settings: DirectorySettings,
   { vanished, sizeBefore }: ClientCertificatesPlan,
 ): HaltReason[] {
@@ -235,21 +240,21 @@ function uncertified(
   return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - vanished }];
 }
 
-const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });
+const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
 
 function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
   const addresses = (kind: 'give' | 'retire'): string[] =>
     changes.flatMap((change) => (change.kind === kind ? [change.address] : []));
   return {
     size,
-    given: some(addresses('give')),
-    retired: some(addresses('retire')),
-    renamed: some(
+    given: sample(addresses('give')),
+    retired: sample(addresses('retire')),
+    renamed: sample(
       changes.flatMap((change) =>
         change.kind === 'rename' ? [{ from: change.before, to: change.address }] : [],
       ),
     ),
-    operators: some(operators),
+    operators: sample(operators),
     strangers,
   };
 }
@@ -261,7 +266,12 @@ function certificatesPreview({
 }: ClientCertificatesPlan): ClientCertificatesPreview {
   const addresses = (hasSome: boolean): string[] =>
     changes.flatMap(({ address, certificates }) => (certificates.length > 0 === hasSome ? [address] : []));
-  return { size, taken: some(addresses(true)), gone: some(addresses(false)), passedOver: some(passedOver) };
+  return {
+    size,
+    taken: sample(addresses(true)),
+    gone: sample(addresses(false)),
+    passedOver: sample(passedOver),
+  };
 }
 
 /**

@@ -99,9 +99,9 @@ export async function readEntries(ports: ReadingPorts, settings: DirectorySettin
   const user = await userOf(ports, settings);
   const failures: string[] = [];
   for (const server of settings.servers) {
-    const end = await readFrom(ports, requestTo(server, settings, user), settings);
-    if (end.kind === 'ok') return end;
-    failures.push(`${server}: ${end.detail}`);
+    const result = await readFrom(ports, requestTo(server, settings, user), settings);
+    if (result.kind === 'ok') return result;
+    failures.push(`${server}: ${result.detail}`);
   }
   return { kind: 'failed', detail: failures.join('; ') };
 }
@@ -111,7 +111,7 @@ async function readFrom(
   request: Omit<ServerRequest, 'what' | 'filter'>,
   { peopleFilter, groupsFilter, readsCertificates, publishes }: DirectorySettings,
 ): Promise<ReadResult> {
-  const alive = await greet(ports, request);
+  const alive = await checkBind(ports, request);
   if (alive.kind !== 'ok') return alive;
   const people = await searchServer(
     ports.fetch,
@@ -160,7 +160,7 @@ export async function searchGroups(
 }
 
 /** Only connects and binds. */
-export const greet = (
+export const checkBind = (
   { fetch }: Pick<ReadingPorts, 'fetch'>,
   { server, startTls, authority, user }: Omit<ServerRequest, 'what' | 'filter'>,
 ) =>

@@ -1,6 +1,6 @@
 /** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */
 export interface Readings {
-  inTurn<T>(read: () => Promise<T>): Promise<T>;
+  enqueue<T>(read: () => Promise<T>): Promise<T>;
   note(name: string, atMs: number): void;
   /** Null if it has not been read since the process started. */
   lastMs(name: string): number | null;
@@ -10,7 +10,7 @@ export function readings(): Readings {
   const last = new Map<string, number>();
   let running: Promise<unknown> = Promise.resolve();
   return {
-    inTurn(read) {
+    enqueue(read) {
       const done = running.then(read);
       running = done.catch(() => {});
       return done;

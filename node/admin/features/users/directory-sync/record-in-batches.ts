@@ -24,13 +24,13 @@ export async function recordInBatches<T>(
 ): Promise<void> {
   for (let from = 0; from < changes.length; ) {
     const requestId = `${meta.requestId}|${from}`;
-    from += await recordPack(deps, draftsOf, changes, from, { ...meta, requestId });
+    from += await recordBatch(deps, draftsOf, changes, from, { ...meta, requestId });
   }
   await awaitReadModels(deps);
 }
 
 /** Returns the number of changes in the batch. */
-async function recordPack<T>(
+async function recordBatch<T>(
   deps: BatchDeps,
   draftsOf: DraftsOf<T>,
   changes: readonly T[],

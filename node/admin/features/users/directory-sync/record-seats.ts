@@ -85,11 +85,11 @@ function draftsOf(
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
   // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.
-  const isAnothers = change.kind === 'rename' && ![null, id].includes(idAt(address));
+  const isHeldByOther = change.kind === 'rename' && ![null, id].includes(idAt(address));
   if (change.kind !== 'rename' || !change.isOthers)
     ofPerson(
       address,
-      ...(isAnothers ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
+      ...(isHeldByOther ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
       { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
       { type: 'LinkPerson', link, at },
       ...(name === '' ? [] : [{ type: 'ChangePerson', name, language, at } as const]),

@@ -19,7 +19,7 @@ export interface SyncJobDeps extends SyncDeps {
   readonly leads: () => Promise<boolean>;
 }
 
-interface Turn {
+interface Schedule {
   /** The settings last used. Changed settings are tried immediately, so that a wrong password does not go unnoticed for an hour. */
   readonly settings: DirectorySettings;
   readonly dueMs: number;
@@ -30,9 +30,9 @@ interface Turn {
 /** Synchronises the directories that are due. */
 export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
   const { models, ledger, readings, nowMs, log } = deps;
-  const turns = new Map<string, Turn>();
+  const schedules = new Map<string, Schedule>();
 
-  async function read({ settings }: Directory, before: Turn): Promise<Turn> {
+  async function read({ settings }: Directory, before: Schedule): Promise<Schedule> {
     const { name, everyMinutes } = settings;
     const by: Actor = {
       actor: `node/${deps.settings.node}`,
@@ -40,25 +40,28 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
       requestId: randomUUID(),
       atMs: nowMs(),
     };
-    const tell = (condition: DirectoryCondition): Promise<void> => recordCondition(deps, name, condition, by);
+    const report = (condition: DirectoryCondition): Promise<void> =>
+      recordCondition(deps, name, condition, by);
     // Any error counts as unreachable, because users and lists go stale whatever the cause.
-    const end = await readings
-      .inTurn(() => synchronise(deps, name, false, by))
+    const result = await readings
+      .enqueue(() => synchronise(deps, name, false, by))
       .catch((error: Error): SyncResult => {
         return { kind: 'silent', failure: { kind: 'failed', detail: error.message } };
       });
     const everyMs = everyMinutes * MINUTE_MS;
-    if (end.kind === 'silent') {
+    if (result.kind === 'silent') {
       const failures = before.failures + 1;
-      const why = causeOf(end.failure).slice(0, 500);
+      const why = causeOf(result.failure).slice(0, 500);
       log.warn({ directory: name, why }, 'directory is not responding');
-      if (failures >= FAILURES_BEFORE_REPORT) await tell({ kind: 'silent', since: before.answeredMs, why });
+      if (failures >= FAILURES_BEFORE_REPORT) await report({ kind: 'silent', since: before.answeredMs, why });
       const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));
       return { ...before, failures, dueMs: nowMs() + pauseMs };
     }
     readings.note(name, by.atMs);
-    await tell(
-      end.kind === 'done' ? conditionAfter(end.preview) : { kind: 'halted', reasons: end.preview.halts },
+    await report(
+      result.kind === 'done'
+        ? conditionAfter(result.preview)
+        : { kind: 'halted', reasons: result.preview.halts },
     );
     return { settings, dueMs: by.atMs + everyMs, failures: 0, answeredMs: by.atMs };
   }
@@ -69,13 +72,16 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
     for (const directory of started) {
       const { settings } = directory;
       const { name } = settings;
-      const last = turns.get(name) ?? { settings, dueMs: 0, failures: 0, answeredMs: nowMs() };
-      const turn = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
+      const last = schedules.get(name) ?? { settings, dueMs: 0, failures: 0, answeredMs: nowMs() };
+      const schedule = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
       // A manual sync found it unreachable. Retry early, so that the warning does not linger after it recovers.
-      const isNews = directory.condition.kind === 'silent' && turn.failures === 0;
-      if (nowMs() < (isNews ? Math.min(turn.dueMs, turn.answeredMs + MINUTE_MS) : turn.dueMs)) continue;
-      turns.set(name, { ...turn, dueMs: nowMs() + MINUTE_MS }); // Delays the retry if recording fails.
-      turns.set(name, await read(directory, turn));
+      const shouldRecheck = directory.condition.kind === 'silent' && schedule.failures === 0;
+      if (
+        nowMs() < (shouldRecheck ? Math.min(schedule.dueMs, schedule.answeredMs + MINUTE_MS) : schedule.dueMs)
+      )
+        continue;
+      schedules.set(name, { ...schedule, dueMs: nowMs() + MINUTE_MS }); // Delays the retry if recording fails.
+      schedules.set(name, await read(directory, schedule));
     }
   };
 }

@@ -71,7 +71,7 @@ export async function synchronise(
   if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
   const { preview, people, groups, seats, certificates, publishing } = plan;
   if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
-  if (!preview.isStarted) await publishCondition(deps, { type: 'StartDirectory', name, at: by.atMs }, by);
+  if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name, at: by.atMs }, by);
   const directory = directoryKey(name);
   const listed = new Set(
     certificates.changes.map(({ address }) => address).filter((item) => people.before.has(item)),
@@ -138,11 +138,11 @@ export async function recordCondition(
 ): Promise<void> {
   const known = deps.models.directories.named(name)?.condition;
   if (known && isSameCondition(known, condition)) return;
-  await publishCondition(deps, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
+  await sendDirectoryCommand(deps, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
 }
 
 /** Each command of a request needs its own request ID. */
-export async function publishCondition(
+export async function sendDirectoryCommand(
   deps: ServiceDeps,
   command: DirectoriesCommand,
   by: Actor,
@@ -154,7 +154,7 @@ export async function publishCondition(
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
   const why =
     isStarted || endsRule(halts)
-      ? `The synchronisation would remove too much: ${haltWords(halts)}`
+      ? `The synchronisation would remove too much: ${formatHalts(halts)}`
       : 'This directory has not been synchronised before';
   const advice = endsRule(halts)
     ? 'Change the rule first, or mail that it now protects may be sent unencrypted.'
@@ -162,7 +162,7 @@ export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
   return new AdminRefusal('not-allowed', `${why}. ${advice}`);
 }
 
-const haltWords = (halts: readonly HaltReason[]): string =>
+const formatHalts = (halts: readonly HaltReason[]): string =>
   halts
     .map(({ what, name, before, after }) =>
       what === 'rule' ? `no user would match the rule ${name}` : `${what} ${name}: ${before} → ${after}`,
@@ -189,10 +189,10 @@ async function recordClientCertificates(
     const stream = certificateStream(facts.sha256);
     return decision.events.map((event, n) => draftOf(certificateDecider, stream, event, own, first + n));
   });
-  const some = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
+  const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
     changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
   );
-  await recordInBatches(deps, some, metaFor('holders'), (holders, own, first) => {
+  await recordInBatches(deps, batches, metaFor('holders'), (holders, own, first) => {
     const decision = clientCertificatesDecider.decide(
       { type: 'RecordClientCertificates', holders, at },
       null,

@@ -2,15 +2,15 @@
 
 import { addressesIn, commonName } from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
-import { isOfCertificate, searchServer } from '#node/admin/features/users/directory/read-server.ts';
+import { isCertificateFailure, searchServer } from '#node/admin/features/users/directory/read-server.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { isDisabled, STATE_ATTRIBUTES } from './accounts.ts';
 import type { DirectoryTest, ServerFinding, ServerTest } from './directories-types.ts';
-import { greet, type ReadingPorts, requestTo, searchGroups, userOf } from './read-entries.ts';
+import { checkBind, type ReadingPorts, requestTo, searchGroups, userOf } from './read-entries.ts';
 
 type TestPorts = ReadingPorts & { readonly nowMs: () => number };
 
-const SHOWN = 20;
+const SAMPLE_SIZE = 20;
 
 /** The numbers are LDAP result codes (RFC 4511, appendix A). */
 const FINDINGS: Readonly<Record<string, ServerFinding>> = {
@@ -33,7 +33,7 @@ function findingOf(failure: FetchFailure): ServerFinding {
   const { kind, code = '' } = failure;
   if (kind === 'refused') return 'not-allowed';
   if (kind === 'timeout') return 'no-connection';
-  if (isOfCertificate(failure)) return 'certificate';
+  if (isCertificateFailure(failure)) return 'certificate';
   return FINDINGS[code] ?? 'other';
 }
 
@@ -53,38 +53,38 @@ export async function testServers(ports: TestPorts, settings: DirectorySettings)
   };
 }
 
-type Reached = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'>;
+type ServerResult = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'>;
 
 async function testServer(
   ports: TestPorts,
   { peopleFilter, groupsFilter }: DirectorySettings,
   request: ReturnType<typeof requestTo>,
-): Promise<Reached> {
+): Promise<ServerResult> {
   const { server } = request;
-  const bad = (finding: ServerFinding, detail: string): Reached => {
+  const failure = (finding: ServerFinding, detail: string): ServerResult => {
     return { server, finding, detail, people: [], groups: [], notAsked: [] };
   };
-  const alive = await greet(ports, request);
-  if (alive.kind !== 'ok') return bad(findingOf(alive), alive.detail);
-  const some = { ...request, entriesMax: SHOWN };
+  const alive = await checkBind(ports, request);
+  if (alive.kind !== 'ok') return failure(findingOf(alive), alive.detail);
+  const limited = { ...request, entriesMax: SAMPLE_SIZE };
   const people = await searchServer(
     ports.fetch,
-    { ...some, what: 'people', filter: peopleFilter },
+    { ...limited, what: 'people', filter: peopleFilter },
     STATE_ATTRIBUTES,
   );
   // The bind has succeeded, so invalidDNSyntax (34) refers to the base DN.
-  if (people.kind !== 'ok') return bad(people.code === '34' ? 'base' : findingOf(people), people.detail);
-  if (people.entries.length === 0) return bad('nobody', '');
-  const groups = await searchGroups(ports, some, groupsFilter, people.entries);
-  if (groups.kind !== 'ok') return bad(findingOf(groups), groups.detail);
+  if (people.kind !== 'ok') return failure(people.code === '34' ? 'base' : findingOf(people), people.detail);
+  if (people.entries.length === 0) return failure('nobody', '');
+  const groups = await searchGroups(ports, limited, groupsFilter, people.entries);
+  if (groups.kind !== 'ok') return failure(findingOf(groups), groups.detail);
   // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
   // misses them.
   const others = await searchServer(ports.fetch, {
-    ...some,
+    ...limited,
     what: 'groups',
     filter: '(objectClass=referral)',
   });
-  if (others.kind !== 'ok') return bad(findingOf(others), others.detail);
+  if (others.kind !== 'ok') return failure(findingOf(others), others.detail);
   return {
     ...{ server, finding: 'well', detail: '' },
     people: people.entries.map((entry) => {

@@ -17,7 +17,7 @@ export type ColumnRole =
   | 'attribute'
   | 'other';
 
-const JOBS: readonly (readonly [ColumnRole, RegExp])[] = [
+const HEADER_PATTERNS: readonly (readonly [ColumnRole, RegExp])[] = [
   ['address', /^(?:primary|windows|work|business|geschäftliche)?(?:e?mail|smtp)(?:address|adresse|adres)?$/],
   ['other-address', /^(?:proxyaddresses|emailaddresses|aliases|aliasadressen)$/],
   ['login', /^(?:userprincipalname|upn|benutzerprinzipalname)$/],
@@ -48,14 +48,16 @@ export const normaliseHeader = (title: string): string =>
     .replace(/[\s._-]+/g, '');
 
 /** Whether this is the header of the DN column. */
-export const isPlaceTitle = (title: string): boolean =>
+export const isDnHeader = (title: string): boolean =>
   /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 
 /** `wanted` holds the normalised headers of additional columns that an operator selected. */
-export function jobOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
-  const plain = normaliseHeader(title);
-  if (plain === 'uid') return wanted.has(plain) ? 'attribute' : 'known-as';
-  const job = JOBS.find(([, titles]) => titles.test(plain))?.[0];
-  if (job) return job;
-  return plain !== '' && (standardAttribute(title) !== null || wanted.has(plain)) ? 'attribute' : 'other';
+export function columnRoleOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
+  const normalised = normaliseHeader(title);
+  if (normalised === 'uid') return wanted.has(normalised) ? 'attribute' : 'known-as';
+  const role = HEADER_PATTERNS.find(([, titles]) => titles.test(normalised))?.[0];
+  if (role) return role;
+  return normalised !== '' && (standardAttribute(title) !== null || wanted.has(normalised))
+    ? 'attribute'
+    : 'other';
 }

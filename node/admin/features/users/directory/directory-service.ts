@@ -56,8 +56,8 @@ export function directoryService(
     /** The user's groups and attributes, as the rules see them. */
     about: async ({ address }: { address: string }): Promise<PersonFacts> => query.about(addressOf(address)),
     /** Like `about`, with the source of each fact. On-demand directories are queried now. */
-    async person({ address: written }: { address: string }): Promise<PersonView> {
-      const address = addressOf(written);
+    async person({ address: input }: { address: string }): Promise<PersonView> {
+      const address = addressOf(input);
       await query.ask([address]);
       const names = reach.namesOf(address);
       return userView(deps.models, names, query.about(address), query.factsByDirectory(address));

@@ -53,21 +53,21 @@ export function tableOf(
   columns: readonly string[],
   known: KnownNames,
 ): TableRow[] {
-  const places = new Map([['dn', 0]]);
+  const columnIndexes = new Map([['dn', 0]]);
   const rows = exported(found, what, columns, known).map(({ dn, values }) => {
     const cells = [dn];
     for (const [title, value] of values) {
-      const place = places.get(title) ?? places.size;
-      places.set(title, place);
+      const column = columnIndexes.get(title) ?? columnIndexes.size;
+      columnIndexes.set(title, column);
       const text = Buffer.from(value).toString('utf8');
-      cells[place] = cells[place] ? `${cells[place]}\n${text}` : text;
+      cells[column] = cells[column] ? `${cells[column]}\n${text}` : text;
     }
     return cells;
   });
-  const titles = [...places.keys()];
+  const titles = [...columnIndexes.keys()];
   return [titles, ...rows].map((cells, index) => ({
     line: index + 1,
-    cells: Array.from(titles, (_, place) => cells[place] ?? ''),
+    cells: Array.from(titles, (_, column) => cells[column] ?? ''),
   }));
 }
 

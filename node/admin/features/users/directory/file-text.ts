@@ -22,8 +22,8 @@ interface FileText {
   readonly isAssumed: boolean;
 }
 
-export function fileText(given: Uint8Array, chosen: Encoding | null): FileText {
-  const bytes = unpacked(given);
+export function fileText(input: Uint8Array, chosen: Encoding | null): FileText {
+  const bytes = decompress(input);
   if (chosen) return { text: new TextDecoder(chosen).decode(bytes), encoding: chosen, isAssumed: false };
   const read = decodeText(bytes);
   if (read.kind === 'text') return { text: read.text, encoding: read.encoding, isAssumed: false };
@@ -37,10 +37,10 @@ const isPartlyUtf8 = (bytes: Uint8Array): boolean =>
   /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(bytes));
 
 /** The UI and the command line compress uploads, which makes a user list twenty times smaller. */
-function unpacked(given: Uint8Array): Uint8Array {
-  if (given[0] !== 0x1f || given[1] !== 0x8b) return given;
+function decompress(input: Uint8Array): Uint8Array {
+  if (input[0] !== 0x1f || input[1] !== 0x8b) return input;
   try {
-    return gunzipSync(given, { maxOutputLength: FILE_BYTES_MAX });
+    return gunzipSync(input, { maxOutputLength: FILE_BYTES_MAX });
   } catch (error) {
     const isLarge = (error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE';
     throw new AdminRefusal(

@@ -10,23 +10,23 @@ export interface GroupNames {
 }
 
 export function groupNames(): GroupNames {
-  const wholeNames = new Map<string, string>();
+  const fullNames = new Map<string, string>();
   const problems: LineProblem[] = [];
   return {
     problems,
     in(cell, line) {
-      return namesIn(cell).map((whole) => {
-        const name = commonName(whole);
-        if (name === whole) return name;
+      return namesIn(cell).map((fullName) => {
+        const name = commonName(fullName);
+        if (name === fullName) return name;
         const key = entryKey(name);
-        const known = wholeNames.get(key);
-        if (known === undefined) wholeNames.set(key, entryKey(whole));
-        else if (known !== entryKey(whole) && known !== '') {
+        const known = fullNames.get(key);
+        if (known === undefined) fullNames.set(key, entryKey(fullName));
+        else if (known !== entryKey(fullName) && known !== '') {
           problems.push({
             line,
             message: `several groups are named ${name}; they are treated as one`,
           });
-          wholeNames.set(key, ''); // Reported once.
+          fullNames.set(key, ''); // Reported once.
         }
         return name;
       });

@@ -36,7 +36,7 @@ export const unknownMember = (name: string): Resolved => ({
   problem: `${UNKNOWN_MEMBER} ${name}; import the user list first`,
 });
 
-const some = (people: readonly string[]): string =>
+const formatSample = (people: readonly string[]): string =>
   people.slice(0, 3).join(', ') + (people.length > 3 ? ', …' : '');
 
 /** For names that only the directory assigns: as on the server, everyone who has the name is a member. Null if nobody has it. */
@@ -44,7 +44,7 @@ function allOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return people.length === 0 ? null : { members: people };
   return {
     members: people,
-    problem: `several users match ${name} (${some(people)}); all of them are included`,
+    problem: `several users match ${name} (${formatSample(people)}); all of them are included`,
   };
 }
 
@@ -53,7 +53,7 @@ function oneOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return allOf(name, people);
   return {
     members: [],
-    problem: `several users are named ${name} (${some(people)}); none is included: identify the member by email address`,
+    problem: `several users are named ${name} (${formatSample(people)}); none is included: identify the member by email address`,
   };
 }
 

@@ -8,32 +8,35 @@ export const isLdif = (text: string): boolean => /^(?:version: *1|dn::? )/im.tes
 
 /** The first row holds the headers, as in a spreadsheet. */
 export function ldifRows(text: string): TableRow[] {
-  const places = new Map<string, number>();
+  const columnIndexes = new Map<string, number>();
   const titles: string[] = [];
   const rows: { line: number; cells: string[] }[] = [];
   let row: (typeof rows)[number] | null = null;
-  for (const { line, text: whole } of wholeLines(text)) {
+  for (const { line, text: whole } of unfoldLines(text)) {
     const [, name, sign, value = ''] = /^([\w.;-]+)(::?)(?!<) *(.*)$/.exec(whole) ?? [];
     if (name === undefined) {
       if (whole === '') row = null;
       continue;
     }
     const key = name.toLowerCase();
-    refuseUnlessEntries(line, key, value, row === null);
+    checkExportLine(line, key, value, row === null);
     if (row === null && BETWEEN_ENTRIES.includes(key)) continue;
     if (row === null || key === 'dn') {
       row = { line, cells: [] };
       rows.push(row);
     }
-    const place = places.get(key) ?? titles.push(name) - 1;
-    places.set(key, place);
-    const before = row.cells[place];
+    const column = columnIndexes.get(key) ?? titles.push(name) - 1;
+    columnIndexes.set(key, column);
+    const before = row.cells[column];
     const read = sign === '::' ? decoded(value) : value;
-    row.cells[place] = before ? `${before}\n${read}` : read;
+    row.cells[column] = before ? `${before}\n${read}` : read;
   }
   return [
     { line: 1, cells: titles },
-    ...rows.map(({ line, cells }) => ({ line, cells: Array.from(titles, (_, place) => cells[place] ?? '') })),
+    ...rows.map(({ line, cells }) => ({
+      line,
+      cells: Array.from(titles, (_, column) => cells[column] ?? ''),
+    })),
   ];
 }
 
@@ -49,7 +52,7 @@ const BETWEEN_ENTRIES = [
   'pagedresults',
 ];
 
-function refuseUnlessEntries(line: number, key: string, value: string, isBetween: boolean): void {
+function checkExportLine(line: number, key: string, value: string, isBetween: boolean): void {
   if (isBetween && key === 'result' && !/^0\b/.test(value))
     throw new AdminRefusal(
       'malformed',
@@ -66,7 +69,7 @@ const decoded = (base64: string): string =>
   base64.length > BASE64_CHARS_MAX ? '' : Buffer.from(base64, 'base64').toString('utf8');
 
 /** Joins continuation lines, which start with a space. */
-function wholeLines(text: string): { line: number; text: string }[] {
+function unfoldLines(text: string): { line: number; text: string }[] {
   const found: { line: number; text: string }[] = [];
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     const last = found.at(-1);

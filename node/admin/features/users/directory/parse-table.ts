@@ -3,7 +3,7 @@
 import { isTypeName } from '#domain/users/cell-values.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
-import { type ColumnRole, jobOf, normaliseHeader } from './column-headers.ts';
+import { type ColumnRole, columnRoleOf, normaliseHeader } from './column-headers.ts';
 
 export interface LineProblem {
   /** 1-based. */
@@ -13,14 +13,14 @@ export interface LineProblem {
 
 interface Column {
   readonly title: string;
-  readonly job: ColumnRole;
+  readonly role: ColumnRole;
   readonly place: number;
 }
 
 export interface Row {
   readonly line: number;
   /** The non-empty cells of the columns with these roles. */
-  cells(...jobs: readonly ColumnRole[]): readonly { readonly title: string; readonly text: string }[];
+  cells(...roles: readonly ColumnRole[]): readonly { readonly title: string; readonly text: string }[];
 }
 
 export interface ParsedTable {
@@ -29,16 +29,16 @@ export interface ParsedTable {
   readonly problems: readonly LineProblem[];
 }
 
-const TITLES_WITHIN = 30; // The header may follow other lines, such as the list's name and date.
+const HEADER_SEARCH_ROWS = 30; // The header may follow other lines, such as the list's name and date.
 
 /** `wanted` holds the headers of additional columns to import. */
-export function parseTable(given: readonly TableRow[], wanted: readonly string[]): ParsedTable {
+export function parseTable(input: readonly TableRow[], wanted: readonly string[]): ParsedTable {
   // Windows PowerShell writes its object type first.
-  const rows = given.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
+  const rows = input.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
   const also = new Set(wanted.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>
-    cells.map((title, place) => ({ title: title.trim(), job: jobOf(title, also), place }));
-  const at = rows.slice(0, TITLES_WITHIN).findIndex(({ cells }) => isTitles(columnsOf(cells)));
+    cells.map((title, place) => ({ title: title.trim(), role: columnRoleOf(title, also), place }));
+  const at = rows.slice(0, HEADER_SEARCH_ROWS).findIndex(({ cells }) => isHeaderRow(columnsOf(cells)));
   if (at < 0)
     throw new AdminRefusal(
       'malformed',
@@ -55,21 +55,21 @@ export function parseTable(given: readonly TableRow[], wanted: readonly string[]
       });
       return [];
     }
-    for (const { title, place, job } of columns) {
-      if (job !== 'other' && isTypeName(cells[place] ?? '')) throw typeName(line, title, cells[place]!);
+    for (const { title, place, role } of columns) {
+      if (role !== 'other' && isTypeName(cells[place] ?? '')) throw typeName(line, title, cells[place]!);
     }
-    return [{ line, cells: (...jobs) => cellsOf(columns, cells, jobs) }];
+    return [{ line, cells: (...roles) => cellsOf(columns, cells, roles) }];
   });
   return { columns, rows: found, problems };
 }
 
-const isTitles = (columns: readonly Column[]): boolean =>
-  columns.some(({ job }) => ['address', 'other-address', 'login', 'members'].includes(job));
+const isHeaderRow = (columns: readonly Column[]): boolean =>
+  columns.some(({ role }) => ['address', 'other-address', 'login', 'members'].includes(role));
 
-const cellsOf = (columns: readonly Column[], cells: readonly string[], jobs: readonly ColumnRole[]) =>
-  columns.flatMap(({ title, place, job }) => {
+const cellsOf = (columns: readonly Column[], cells: readonly string[], roles: readonly ColumnRole[]) =>
+  columns.flatMap(({ title, place, role }) => {
     const text = cells[place]?.trim() ?? '';
-    return text !== '' && jobs.includes(job) ? [{ title, text }] : [];
+    return text !== '' && roles.includes(role) ? [{ title, text }] : [];
   });
 
 const typeName = (line: number, title: string, cell: string): AdminRefusal =>

@@ -43,21 +43,21 @@ export function planCertificates(
 ): CertificatesPlan {
   const entries: PlannedEntry[] = [];
   const hidden: string[] = [];
-  const met = new Set<string>();
+  const matched = new Set<string>();
   for (const entry of found) {
     const people = addressesOf(entry).flatMap((address) => models.people.person(address) ?? []);
-    for (const { address } of people) met.add(address.toLowerCase());
-    const present = people.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
-    const planned = planEntry(models, entry, present, alsoSmime, atMs);
+    for (const { address } of people) matched.add(address.toLowerCase());
+    const current = people.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
+    const planned = planEntry(models, entry, current, alsoSmime, atMs);
     const name = people[0]?.address ?? entry.dn;
     if (planned) entries.push({ name, ...planned });
     const others = (entry.attributes.usersmimecertificate ?? []).filter(
       (file) => !isOurs(models, leafOf(file), null),
     );
-    if (present.length > 0 && others.length > 0) hidden.push(name);
+    if (current.length > 0 && others.length > 0) hidden.push(name);
   }
   const absent = [...models.people.people()].flatMap(({ address }) =>
-    !met.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
+    !matched.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
   );
   return { entries, absent, hidden };
 }
@@ -65,18 +65,18 @@ export function planCertificates(
 function planEntry(
   models: ReadModels,
   { dn, attributes }: DirectoryEntry,
-  present: readonly KnownCertificate[],
+  current: readonly KnownCertificate[],
   alsoSmime: boolean,
   atMs: number,
 ): Omit<PlannedEntry, 'name'> | null {
   const plain = attributes.usercertificate ?? [];
-  const wanted = new Map(present.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
+  const wanted = new Map(current.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
   const has = new Set(plain.map(sha256));
   const added = [...wanted].filter(([id]) => !has.has(id));
   const removed = plain.filter((der) => isOurs(models, sha256(der), atMs) && !wanted.has(sha256(der)));
   const files = attributes.usersmimecertificate ?? [];
   const leaves = new Set(files.map(leafOf));
-  const newFiles = alsoSmime ? present.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
+  const newFiles = alsoSmime ? current.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
   const oldFiles = files.filter((file) => isOurs(models, leafOf(file), atMs) && !wanted.has(leafOf(file)));
   if (added.length + removed.length + newFiles.length + oldFiles.length === 0) return null;
   // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
@@ -118,13 +118,13 @@ const addressesOf = ({ attributes }: DirectoryEntry): readonly string[] => {
 };
 
 function encryptionCertificate(models: ReadModels, address: string, atMs: number): KnownCertificate | null {
-  const equipment = currentSmimeKeys(models, address, atMs, 0);
-  return equipment && models.certificates.get(equipment.encryption.certificate);
+  const keys = currentSmimeKeys(models, address, atMs, 0);
+  return keys && models.certificates.get(keys.encryption.certificate);
 }
 
 /** With `obsoleteAtMs`, matches only certificates that are revoked or expired at that time. */
-function isOurs(models: ReadModels, id: string, endedAtMs: number | null): boolean {
+function isOurs(models: ReadModels, id: string, obsoleteAtMs: number | null): boolean {
   const known = models.certificates.get(id);
   if (known === null || (known.facts.keyId === null && ownKeyFor(models, known.facts) === null)) return false;
-  return endedAtMs === null || known.status === 'revoked' || known.facts.notAfter <= endedAtMs;
+  return obsoleteAtMs === null || known.status === 'revoked' || known.facts.notAfter <= obsoleteAtMs;
 }

@@ -12,7 +12,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportPreview, ImportRequest, Some } from './directory-types.ts';
 import { type ReadList, readList } from './read-list.ts';
 
-const FIRST = 20; // Enough for a preview.
+const PREVIEW_ROWS = 20; // Enough for a preview.
 
 export interface PlannedImport {
   readonly change: ListChange;
@@ -41,18 +41,18 @@ export function planImport(models: FileModels, request: ImportRequest): PlannedI
 function listOfFile(models: FileModels, named: string, kind: ListKind): string {
   if (named === '') {
     const beside = `${kind} of files`;
-    return models.directory.list(beside)?.state.kind || fillerOf(models, kind) ? beside : kind;
+    return models.directory.list(beside)?.state.kind || maintainerOf(models, kind) ? beside : kind;
   }
-  const filler = fillerOf(models, named);
-  if (filler === null) return named;
+  const maintainer = maintainerOf(models, named);
+  if (maintainer === null) return named;
   throw new AdminRefusal(
     'not-allowed',
-    `The directory ${filler} maintains the list ${named} and would overwrite this import. Choose another list name.`,
+    `The directory ${maintainer} maintains the list ${named} and would overwrite this import. Choose another list name.`,
   );
 }
 
 /** The name of the directory that maintains the list. A directory without groups leaves its group list to files. */
-function fillerOf({ directory, directories }: FileModels, list: string): string | null {
+function maintainerOf({ directory, directories }: FileModels, list: string): string | null {
   const isIt = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
   const known = directory.list(list);
   const last = known?.entries.size ? known.directory : null;
@@ -107,27 +107,27 @@ function previewOf(
     kind: read.kind,
     sizeBefore: before.size,
     size: after.size,
-    added: some(added.map(({ name }) => name)),
+    added: sample(added.map(({ name }) => name)),
     changed: {
       count: other.length,
-      first: other.slice(0, FIRST).map((entry) => {
+      first: other.slice(0, PREVIEW_ROWS).map((entry) => {
         return { name: entry.name, what: difference(before.get(entryKey(entry.name)), entry) };
       }),
     },
-    gone: some(gone),
-    losing: some(losing),
+    gone: sample(gone),
+    losing: sample(losing),
     mustConfirm: removesTooMany(losing.length, before.size) || warnings.idleRules.length > 0,
     attributes: read.attributes,
     leftOut: read.leftOut,
     encoding: read.encoding,
     sample: read.isEncodingAssumed ? sampleOf(read.entries) : null,
-    problems: some(read.problems),
+    problems: sample(read.problems),
     withoutAddress: read.withoutAddress,
     ...warnings,
   };
 }
 
-const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });
+const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
 
 function sampleOf(entries: readonly ListEntry[]): string | null {
   for (const { name, also, attributes, groups } of entries) {
@@ -163,8 +163,8 @@ function importOutcome(
   later: DirectoryProjection,
 ): Pick<ImportPreview, 'idleRules' | 'circles'> {
   // Ignore conditions that already matched nobody.
-  const before = new Set(doubtsAbout(policy, directory.names()));
-  const idleRules = doubtsAbout(policy, later.names()).filter((doubt) => !before.has(doubt));
+  const before = new Set(ruleWarnings(policy, directory.names()));
+  const idleRules = ruleWarnings(policy, later.names()).filter((doubt) => !before.has(doubt));
   return { idleRules, circles: later.cycles() };
 }
 
@@ -184,7 +184,7 @@ export function directoryWith(
 }
 
 /** The warnings for all published rules, each prefixed with its rule's name. */
-function doubtsAbout(policy: Models['policy'], names: DirectoryNames): string[] {
+function ruleWarnings(policy: Models['policy'], names: DirectoryNames): string[] {
   return [...policy.allInForce()].flatMap(({ book }) => {
     const read = parseRuleSet(book, names);
     if ('problems' in read) return [];

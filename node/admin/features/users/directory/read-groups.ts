@@ -10,7 +10,7 @@ import {
   oneLine,
 } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { isPlaceTitle, normaliseHeader } from './column-headers.ts';
+import { isDnHeader, normaliseHeader } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import {
   findByAccount,
@@ -36,7 +36,7 @@ interface GroupRow {
 }
 
 export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): ReadEntries {
-  const hasMembers = columns.some(({ job }) => job === 'members');
+  const hasMembers = columns.some(({ role }) => role === 'members');
   const problems: LineProblem[] = [];
   const above = groupNames();
   const named = rows.map((row): GroupRow => {
@@ -93,16 +93,13 @@ function ownGroups(named: readonly GroupRow[]): OwnGroups {
     if (group === null) continue;
     for (const address of addresses) own.byName.set(address, group);
     for (const { title, text } of row.cells('known-as'))
-      if (!isPlaceTitle(title)) own.byName.set(entryKey(text), group);
+      if (!isDnHeader(title)) own.byName.set(entryKey(text), group);
     for (const upper of row
       .cells('member-of')
       .flatMap(({ text }) => namesIn(text).filter(isDistinguishedName)))
       if (!own.byPlace.has(distinguishedKey(upper)))
         own.byPlace.set(distinguishedKey(upper), commonName(upper));
-    const places = [
-      ...row.cells('group'),
-      ...row.cells('known-as').filter(({ title }) => isPlaceTitle(title)),
-    ];
+    const places = [...row.cells('group'), ...row.cells('known-as').filter(({ title }) => isDnHeader(title))];
     for (const place of places.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
       own.byPlace.set(distinguishedKey(place), group);
       own.placed.add(entryKey(group));

@@ -93,7 +93,7 @@ export function readList({ bytes, encoding, columns }: ListFile, known: KnownNam
 /** `rows` starts with the header row. */
 export function readRows(rows: readonly TableRow[], wanted: readonly string[], known: KnownNames): ReadRows {
   const table = parseTable(rows, wanted);
-  const whole = table.columns.some(({ job }) => job === 'members') ? readWholeDirectory(table) : null;
+  const whole = table.columns.some(({ role }) => role === 'members') ? readWholeDirectory(table) : null;
   const kind = whole ? 'people' : kindOf(table);
   const read = whole ?? (kind === 'people' ? readUsers(table) : readGroups(table, known));
   if (read.entries.length === 0)
@@ -101,8 +101,8 @@ export function readRows(rows: readonly TableRow[], wanted: readonly string[], k
       'malformed',
       firstOf([...table.problems, ...read.problems]) ?? 'This file contains no entries.',
     );
-  const titles = (job: string): string[] =>
-    table.columns.filter((column) => column.job === job && column.title !== '').map(({ title }) => title);
+  const titles = (role: string): string[] =>
+    table.columns.filter((column) => column.role === role && column.title !== '').map(({ title }) => title);
   return {
     kind,
     entries: read.entries,
@@ -118,7 +118,7 @@ const firstOf = ([first]: readonly LineProblem[]): string | null =>
 
 /** A group list has a members column, or one group per row and nothing else about the user. */
 function kindOf({ columns }: ParsedTable): ListKind {
-  const has = (job: string): boolean => columns.some((column) => column.job === job);
+  const has = (role: string): boolean => columns.some((column) => column.role === role);
   if (has('members')) return 'groups';
   return has('group') && !has('attribute') && !has('member-of') ? 'groups' : 'people';
 }

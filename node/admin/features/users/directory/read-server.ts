@@ -34,7 +34,7 @@ export interface ServerRequest {
 }
 
 const ENTRIES_MAX = 200_000;
-const ANSWER_BYTES_MAX = 48 * 1024 * 1024; // 100,000 users with five groups each; IPC messages are limited to 64 MB.
+const RESPONSE_BYTES_MAX = 48 * 1024 * 1024; // 100,000 users with five groups each; IPC messages are limited to 64 MB.
 const TIMEOUT_MS = 60_000;
 
 /** Avoid `!`: with a class that OpenLDAP does not know, it makes the whole filter match nothing. */
@@ -46,7 +46,7 @@ const FILTERS = {
 };
 
 /** Attributes that are read but not exported. */
-const ALSO = { people: [...KIND_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES], groups: [] };
+const INTERNAL_ATTRIBUTES = { people: [...KIND_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES], groups: [] };
 
 export interface ReadFile {
   readonly file: Uint8Array;
@@ -60,11 +60,11 @@ export async function readServer(
   known: KnownNames,
 ): Promise<ReadFile> {
   const { what, base, columns } = request;
-  const end = await searchServer(fetch, request);
-  if (end.kind !== 'ok') throw noAnswer(end);
-  if (end.entries.length === 0)
+  const result = await searchServer(fetch, request);
+  if (result.kind !== 'ok') throw directoryRefusal(result);
+  if (result.entries.length === 0)
     throw new AdminRefusal('unknown', `The directory has no matching ${what} below ${base || 'its root'}.`);
-  return { file: fileOf(end.entries, what, columns, known), notAsked: end.notAsked ?? [] };
+  return { file: fileOf(result.entries, what, columns, known), notAsked: result.notAsked ?? [] };
 }
 
 export const serverOf = ({
@@ -78,7 +78,7 @@ export const serverOf = ({
   ...(authority !== null && { trust: authority }),
   ...(user && { user }),
   timeoutMs: TIMEOUT_MS,
-  bytesMax: ANSWER_BYTES_MAX,
+  bytesMax: RESPONSE_BYTES_MAX,
 });
 
 /** `also` lists attributes that are read but are not columns of the file. */
@@ -93,10 +93,10 @@ export async function searchServer(
   if (typeof base !== 'string') return base;
   const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
-    ...[...EXPORTED[what], ...ALSO[what], ...also],
+    ...[...EXPORTED[what], ...INTERNAL_ATTRIBUTES[what], ...also],
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
-  const end = await fetch.searchDirectory({
+  const result = await fetch.searchDirectory({
     ...common,
     base,
     scope: 'sub',
@@ -104,8 +104,8 @@ export async function searchServer(
     attributes: [...new Set(attributes)],
     inPages: entriesMax === undefined,
   });
-  if (end.kind !== 'ok' || what === 'groups') return end;
-  const people = end.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
+  if (result.kind !== 'ok' || what === 'groups') return result;
+  const people = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
   const groups = {
     ...common,
     base: domainAbove(base),
@@ -115,7 +115,7 @@ export async function searchServer(
   const read = await withPrimaryGroups(people, (filter, wanted) =>
     fetch.searchDirectory({ ...groups, filter, attributes: wanted }),
   );
-  return read.kind === 'ok' ? { ...end, entries: read.entries } : read;
+  return read.kind === 'ok' ? { ...result, entries: read.entries } : read;
 }
 
 const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
@@ -144,9 +144,9 @@ export async function searchCertificates(
   const parts = FIRST_CHARACTERS.map((first) => `(mail=${first}*)`);
   const entries = new Map<string, DirectoryEntry>();
   for (const part of [...parts, `(!(|${parts.join('')}))`]) {
-    const end = await search(part);
-    if (end.kind !== 'ok') return end;
-    for (const entry of end.entries) entries.set(entry.dn, entry);
+    const result = await search(part);
+    if (result.kind !== 'ok') return result;
+    for (const entry of result.entries) entries.set(entry.dn, entry);
   }
   return { kind: 'ok', entries: [...entries.values()] };
 }
@@ -154,15 +154,15 @@ export async function searchCertificates(
 const isAttribute = (name: string): boolean => /^[a-z][a-z0-9-]{0,99}$/i.test(name); // RFC 4512 §1.4
 
 /** Matches Node's and OpenSSL's certificate error codes. */
-export const isOfCertificate = ({ code = '' }: FetchFailure): boolean =>
+export const isCertificateFailure = ({ code = '' }: FetchFailure): boolean =>
   /CERT|ISSUER|SIGNATURE|ALTNAME/.test(code);
 
 export const causeOf = (failure: FetchFailure): string =>
-  isOfCertificate(failure)
+  isCertificateFailure(failure)
     ? `its certificate is not trusted: specify your CA (--authority) and use the name that is in the certificate (${failure.detail})`
     : failure.detail;
 
-export const noAnswer = (failure: FetchFailure): AdminRefusal =>
+export const directoryRefusal = (failure: FetchFailure): AdminRefusal =>
   new AdminRefusal(
     failure.kind === 'refused' || failure.kind === 'too-large' ? 'not-allowed' : 'unavailable',
     `The directory did not respond: ${causeOf(failure)}`,

@@ -4,7 +4,7 @@ import { accountKey, displayNameKey, distinguishedKey, isAddress } from '#domain
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { isPlaceTitle, normaliseHeader } from './column-headers.ts';
+import { isDnHeader, normaliseHeader } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 
@@ -15,7 +15,7 @@ export interface ReadEntries {
   readonly withoutAddress: number;
 }
 
-interface Growing {
+interface PartialUser {
   readonly name: string;
   readonly also: Set<string>;
   readonly attributes: Map<string, Set<string>>;
@@ -23,7 +23,7 @@ interface Growing {
 }
 
 export function readUsers({ rows }: ParsedTable): ReadEntries {
-  const found = new Map<string, Growing>();
+  const found = new Map<string, PartialUser>();
   const problems: LineProblem[] = [];
   const groups = groupNames();
   let withoutAddress = 0;
@@ -71,7 +71,7 @@ function otherNamesOf(row: Row): string[] {
 /** The kind of name is determined by the column, never by the text. */
 function keysOf(title: string, name: string): string[] {
   // Seats find their account by the DN as the server spells it.
-  if (isPlaceTitle(title)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
+  if (isDnHeader(title)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
   const kind = normaliseHeader(title);
   if (kind === 'uid') return valuesIn(name).map(accountKey);
   if (kind === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];

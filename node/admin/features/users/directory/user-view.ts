@@ -32,14 +32,14 @@ export function userView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],
   facts: PersonFacts,
-  text: readonly DirectoryFacts[],
+  lookups: readonly DirectoryFacts[],
 ): PersonView {
-  const ways = new Map(directory.groupPaths(addresses).map((way) => [way.name, way]));
+  const ways = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
   const sources: PersonSource[] = [
     ...directory.listsWith(addresses).map(({ list, person }) => {
       return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
     }),
-    ...text.map(({ directory: name, person, atMs, silence }) => {
+    ...lookups.map(({ directory: name, person, atMs, silence }) => {
       const { attributes, groups } = person;
       return { kind: 'directory' as const, name, atMs, attributes, groups, silence };
     }),

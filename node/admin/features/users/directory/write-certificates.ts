@@ -8,11 +8,11 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { CertificatesPreview, CertificatesRequest, Some } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
-import { noAnswer, searchServer, serverOf } from './read-server.ts';
+import { directoryRefusal, searchServer, serverOf } from './read-server.ts';
 
 type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
 
-const FIRST = 20; // Enough for a preview.
+const PREVIEW_ROWS = 20; // Enough for a preview.
 const ENTRIES_PER_BATCH = 200; // Each batch is recorded, even if the server fails afterwards.
 
 export async function previewCertificates(
@@ -40,16 +40,16 @@ export async function writePlanned(
   const refused: string[] = [];
   for (let at = 0; at < plan.entries.length; at += ENTRIES_PER_BATCH) {
     const batch = plan.entries.slice(at, at + ENTRIES_PER_BATCH);
-    const end = await deps.fetch.changeDirectory({
+    const result = await deps.fetch.changeDirectory({
       ...serverOf(request),
       changes: batch.map(({ change }) => change),
     });
-    if (end.kind !== 'ok') throw noAnswer(end);
-    const not = new Map(end.refused.map(({ dn, detail }) => [dn, detail]));
+    if (result.kind !== 'ok') throw directoryRefusal(result);
+    const rejected = new Map(result.refused.map(({ dn, detail }) => [dn, detail]));
     for (const { name, change } of batch)
-      if (not.has(change.dn)) refused.push(`${name}: ${not.get(change.dn)}`);
+      if (rejected.has(change.dn)) refused.push(`${name}: ${rejected.get(change.dn)}`);
     const entries = batch
-      .filter(({ change }) => !not.has(change.dn))
+      .filter(({ change }) => !rejected.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
     const command = {
       type: 'RecordWrittenCertificates',
@@ -65,22 +65,22 @@ export async function writePlanned(
 
 async function planned(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
   const wanted = { ...request, what: 'people', columns: [], follow: [] } as const;
-  const end = await searchServer(deps.fetch, wanted, CERTIFICATE_ATTRIBUTES);
-  if (end.kind !== 'ok') throw noAnswer(end);
-  return planCertificates(deps.models, end.entries, request.alsoSmime, atMs);
+  const result = await searchServer(deps.fetch, wanted, CERTIFICATE_ATTRIBUTES);
+  if (result.kind !== 'ok') throw directoryRefusal(result);
+  return planCertificates(deps.models, result.entries, request.alsoSmime, atMs);
 }
 
-const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });
+const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
 
 export function publishingPreview(
   { entries, absent, hidden }: CertificatesPlan,
   refused: readonly string[],
 ): CertificatesPreview {
   return {
-    added: some(entries.filter(({ added }) => added.length > 0).map(({ name }) => name)),
-    removed: some(entries.filter(({ removed }) => removed.length > 0).map(({ name }) => name)),
-    absent: some(absent),
-    hidden: some(hidden),
-    refused: some(refused),
+    added: sample(entries.filter(({ added }) => added.length > 0).map(({ name }) => name)),
+    removed: sample(entries.filter(({ removed }) => removed.length > 0).map(({ name }) => name)),
+    absent: sample(absent),
+    hidden: sample(hidden),
+    refused: sample(refused),
   };
 }

@@ -103,7 +103,7 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
       run(externalRequestDecider, externalRequestStream(address), { type: 'EraseExternalRequest', at }, by),
     deputy: (absent, by) => run(deputyDecider, deputyStream(absent), { type: 'DismissDeputy', at }, by),
     assignment(id, by) {
-      const [key, target] = halves(id);
+      const [key, target] = splitId(id);
       return run(reachDecider, reachStream(target), { type: 'UnassignKey', target, key, at }, by);
     },
     async 'own-certificate'(id, by) {
@@ -121,12 +121,12 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
     'private-key': (id, by) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, by),
     profile: (_, by) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, by),
     'pdf-password': (id, by) =>
-      run(pdfPairDecider, pdfPairStream(halves(id)[1], address), { type: 'ErasePdfPasswords', at }, by),
+      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, by),
     mailbox: (_, by) =>
       run(
         webmailAccountDecider,
         webmailAccountStream(address),
-        { type: 'EraseWebmailAccount', publicKey: deadKey(), at },
+        { type: 'EraseWebmailAccount', publicKey: unusableKey(), at },
         by,
       ),
     async 'list-row'(list, by) {
@@ -149,13 +149,13 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
 }
 
 /** Splits at the first space. */
-const halves = (id: string): [string, string] => [
+const splitId = (id: string): [string, string] => [
   id.slice(0, id.indexOf(' ')),
   id.slice(id.indexOf(' ') + 1),
 ];
 
 /** A public key whose private key has been discarded. */
-function deadKey(): string {
+function unusableKey(): string {
   const { privateKey, publicKey } = newBoxKey();
   privateKey.fill(0);
   return toBase64Url(publicKey);
@@ -165,13 +165,13 @@ function deadKey(): string {
 async function closePdfMailboxes(deps: EraseDeps, address: string, goes: Erasable): Promise<void> {
   const servers = deps.models.webmail.servers().map(({ name }) => name);
   if (servers.length === 0) return;
-  for (const [version, sender] of (goes['pdf-password'] ?? []).map(halves)) {
+  for (const [version, sender] of (goes['pdf-password'] ?? []).map(splitId)) {
     const mailbox = await deps.keys.pdfMailboxName({
       stream: pdfPairStream(sender, address),
       version: Number(version),
     });
     const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
-    const record = { v: 1, mailbox, publicKey: deadKey(), language: 'en', ...closed } as const;
+    const record = { v: 1, mailbox, publicKey: unusableKey(), language: 'en', ...closed } as const;
     const sending = { servers, node: deps.settings.node, nowMs: deps.nowMs() };
     await queueMailboxRecord(deps.layout, { address }, record, sending);
   }

@@ -69,7 +69,7 @@ export function erasureService(deps: ErasureDeps) {
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
       if (!isPossible) throw new AdminRefusal('unknown', 'There is no erasable data for this address.');
-      if (!request.despiteWaiting) refuseWaiting(waiting);
+      if (!request.despiteWaiting) requireNoPendingMail(waiting);
       const known = remains.filter(({ kind }) => kind === 'waiting-mail');
       await withApproval(deps, { act: 'erase-person', about: { address } }, by, () =>
         executeErasure(deps, address, known, by).catch(throwRefusal),
@@ -137,19 +137,25 @@ async function waitingOf({ queue }: ErasureDeps, address: string): Promise<Erasu
     queue.heldEverywhere(heldQuerySchema.parse({ search: address })),
     queue.queuedEverywhere(queuedQuerySchema.parse({ search: address })),
   ]);
-  const isTheirs = ({ sender, recipients }: { sender: string; recipients: readonly string[] }): boolean =>
-    [sender, ...recipients].map(addressKey).includes(address);
+  const involvesAddress = ({
+    sender,
+    recipients,
+  }: {
+    sender: string;
+    recipients: readonly string[];
+  }): boolean => [sender, ...recipients].map(addressKey).includes(address);
   // The queue lists some quarantined messages too.
   const heldIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
   let mails = -lists[1].rows.filter(
-    (row) => isTheirs(row) && (heldIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
+    (row) =>
+      involvesAddress(row) && (heldIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
   ).length;
   // The search also matches longer addresses. Matches beyond the first page are counted regardless.
-  for (const { rows, total } of lists) mails += total - rows.filter((row) => !isTheirs(row)).length;
+  for (const { rows, total } of lists) mails += total - rows.filter((row) => !involvesAddress(row)).length;
   return { mails, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
 }
 
-function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
+function requireNoPendingMail({ mails, silent }: ErasurePreview['waiting']): void {
   if (mails === 0 && silent.length === 0) return;
   const what =
     mails > 0
@@ -162,10 +168,10 @@ function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
 }
 
 /** Resumes interrupted erasures on behalf of the operator who started them. */
-export async function finishErasures(deps: EraseDeps, leads: () => Promise<boolean>): Promise<void> {
+export async function finishErasures(deps: EraseDeps, isLeader: () => Promise<boolean>): Promise<void> {
   for (const { address, actor, reason, underWay } of deps.models.erasures.all()) {
     if (!underWay || deps.nowMs() - underWay.at < INTERRUPTED_MS) continue;
-    if (!(await deps.ledger.status()).writable || !(await leads())) return;
+    if (!(await deps.ledger.status()).writable || !(await isLeader())) return;
     await executeErasure(deps, address, null, { actor, reason, requestId: randomUUID(), atMs: deps.nowMs() });
   }
 }

@@ -30,35 +30,35 @@ export interface PersonalKeys {
 
 /** `address` must be an `addressKey`. */
 function personalKeys(models: ReadModels, address: string): PersonalKeys {
-  const isTheirs = ({ facts: { owner } }: OwnKey): boolean =>
+  const isOwned = ({ facts: { owner } }: OwnKey): boolean =>
     owner.kind === 'person' && addressKey(owner.address) === address;
-  const privateKeys = [...models.ownKeys.all()].filter(isTheirs);
+  const privateKeys = [...models.ownKeys.all()].filter(isOwned);
   const imported = privateKeys.filter(({ facts }) => isImported(facts)).length;
-  const held: PersonalKeys = {
+  const found: PersonalKeys = {
     ...{ privateKeys, ownCertificates: [], certificates: [], openPgpKeys: [] },
     assignments: models.reach.of(address).keys.map(({ key }) => `${key} ${address}`),
     counts: { shared: 0, blocked: 0, foreign: 0, imported },
   };
   for (const fingerprint of new Set(privateKeys.flatMap(({ facts }) => facts.fingerprint ?? []))) {
     const records = models.ownKeys.allOfFingerprint(fingerprint);
-    if (!records.every(isTheirs)) held.counts.shared += 1;
+    if (!records.every(isOwned)) found.counts.shared += 1;
     else {
-      if (models.ownKeys.ofFingerprint(fingerprint)?.status === 'active') held.counts.foreign += 1;
-      held.assignments.push(...assignedElsewhere(models, `openpgp/${fingerprint}`, address));
+      if (models.ownKeys.ofFingerprint(fingerprint)?.status === 'active') found.counts.foreign += 1;
+      found.assignments.push(...assignedElsewhere(models, `openpgp/${fingerprint}`, address));
     }
   }
-  addCertificates(models, address, held);
+  addCertificates(models, address, found);
   for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.ofAddress(address)) {
     const others = othersNamed(models, facts.addresses, address, firstPosition);
     const assigned = assignedElsewhere(models, `openpgp/${fingerprint}`, address);
-    if (status === 'revoked' || status === 'distrusted') held.counts.blocked += 1;
-    else if (others.length + assigned.length > 0) held.counts.shared += 1;
-    else held.openPgpKeys.push(fingerprint);
+    if (status === 'revoked' || status === 'distrusted') found.counts.blocked += 1;
+    else if (others.length + assigned.length > 0) found.counts.shared += 1;
+    else found.openPgpKeys.push(fingerprint);
   }
-  return held;
+  return found;
 }
 
-function addCertificates(models: ReadModels, address: string, held: PersonalKeys): void {
+function addCertificates(models: ReadModels, address: string, found: PersonalKeys): void {
   const inDirectory = models.clientCertificates.of(address, models.directory);
   for (const { facts, status, trust, origin, firstPosition } of models.certificates.naming(address)) {
     const { sha256, addresses, usages } = facts;
@@ -68,13 +68,13 @@ function addCertificates(models: ReadModels, address: string, held: PersonalKeys
     const hasKey = (owners: readonly string[]): boolean =>
       ownKeyFor(models, { ...facts, addresses: owners }) !== null;
     // Once its only private key is erased, the certificate is useless, whatever other addresses it contains.
-    const dies = hasKey([address]) && !hasKey(others);
-    if (!dies && others.length + assigned.length > 0) held.counts.shared += 1;
-    else if (origin === 'own-ca') held.ownCertificates.push(sha256);
-    else if (status === 'revoked' || trust === 'distrusted') held.counts.blocked += 1;
-    else held.certificates.push(sha256);
-    if (dies) held.assignments.push(...assigned);
-    if (dies && origin !== 'own-ca' && status !== 'revoked') held.counts.foreign += 1;
+    const losesOnlyKey = hasKey([address]) && !hasKey(others);
+    if (!losesOnlyKey && others.length + assigned.length > 0) found.counts.shared += 1;
+    else if (origin === 'own-ca') found.ownCertificates.push(sha256);
+    else if (status === 'revoked' || trust === 'distrusted') found.counts.blocked += 1;
+    else found.certificates.push(sha256);
+    if (losesOnlyKey) found.assignments.push(...assigned);
+    if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked') found.counts.foreign += 1;
   }
 }
 

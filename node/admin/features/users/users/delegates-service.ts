@@ -25,7 +25,7 @@ export type DelegatesService = ReturnType<typeof delegatesService>;
 
 export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { models, nowMs } = deps;
-  const ours = (text: string): string => {
+  const internalAddress = (text: string): string => {
     const address = addressOf(text);
     if (models.people.domainOf(address)) return address;
     throw new AdminRefusal('not-allowed', `${address} is not in any of your mail domains.`);
@@ -46,16 +46,16 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
     },
     /** Replaces any earlier delegation for the same user. */
     async appoint({ fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest, by: Actor) {
-      const [address, deputy] = [ours(names.address), ours(names.deputy)];
+      const [address, deputy] = [internalAddress(names.address), internalAddress(names.deputy)];
       if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
         throw new AdminRefusal('not-allowed', 'A delegate must belong to the same organisation.');
-      const ship = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
-      if (formsCycle(ship, (absent) => models.deputies.of(absent)))
+      const delegation = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
+      if (formsCycle(delegation, (absent) => models.deputies.of(absent)))
         throw new AdminRefusal(
           'not-allowed',
           `${deputy} is also absent during that period, so the mail would be forwarded in a loop.`,
         );
-      const command = { type: 'AppointDeputy' as const, ...ship, at: by.atMs };
+      const command = { type: 'AppointDeputy' as const, ...delegation, at: by.atMs };
       await perform(deps, deputyDecider, deputyStream(address), command, by);
     },
     async dismiss({ address }: { address: string }, by: Actor) {

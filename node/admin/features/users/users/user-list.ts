@@ -16,12 +16,12 @@ const NAME_TITLE =
 
 export function parseUserList(bytes: Uint8Array): ListedUser[] {
   const text = textOf(bytes);
-  const people = /^(?:version: *1|dn::? )/m.test(text) ? ofLdif(text) : ofTable(readTable(bytes));
+  const people = /^(?:version: *1|dn::? )/m.test(text) ? parseLdif(text) : parseRows(readTable(bytes));
   if (people.length > 0) return people;
   throw new AdminRefusal('malformed', 'This list contains no email address.');
 }
 
-function ofTable(rows: readonly (readonly string[])[]): ListedUser[] {
+function parseRows(rows: readonly (readonly string[])[]): ListedUser[] {
   const trimmed = rows.map((row) => row.map((cell) => cell.trim()));
   const at = trimmed.findIndex((row) => row.some((cell) => ADDRESS_TITLE.test(cell)));
   const titles = at < 0 ? [] : trimmed[at]!;
@@ -36,7 +36,7 @@ function ofTable(rows: readonly (readonly string[])[]): ListedUser[] {
   });
 }
 
-function ofLdif(text: string): ListedUser[] {
+function parseLdif(text: string): ListedUser[] {
   const unfolded = text.replace(/\r\n?/g, '\n').replace(/\n /g, '');
   return unfolded.split(/\n{2,}/).flatMap((entry) => {
     const fieldOf = (name: string): string => {

@@ -53,23 +53,23 @@ export interface EnrolledEntry {
   readonly note: string;
 }
 
-const PEOPLE_MAX = 10_000; // Per request; takes a few seconds.
-const AT_ONCE = 50; // Concurrent commands share disk writes.
+const USERS_MAX = 10_000; // Per request; takes a few seconds.
+const CONCURRENCY = 50; // Concurrent commands share disk writes.
 const NAME_CHARS_MAX = 200;
 
 /** Gives every user in a list a seat. Each row has its own result. */
 async function enrollList(deps: ServiceDeps, bytes: Uint8Array, by: Actor): Promise<EnrolledEntry[]> {
   const people = parseUserList(bytes);
-  if (people.length > PEOPLE_MAX)
+  if (people.length > USERS_MAX)
     throw new AdminRefusal(
       'malformed',
-      `The file lists ${people.length} users, but the limit is ${PEOPLE_MAX}. Split it into several files.`,
+      `The file lists ${people.length} users, but the limit is ${USERS_MAX}. Split it into several files.`,
     );
   const entries: EnrolledEntry[] = [];
   try {
-    for (let at = 0; at < people.length; at += AT_ONCE) {
-      const some = people.slice(at, at + AT_ONCE).map((person) => enroll(deps, person, by));
-      entries.push(...(await Promise.all(some)));
+    for (let at = 0; at < people.length; at += CONCURRENCY) {
+      const batch = people.slice(at, at + CONCURRENCY).map((person) => enroll(deps, person, by));
+      entries.push(...(await Promise.all(batch)));
     }
     await awaitReadModels(deps);
     return entries;

@@ -164,7 +164,7 @@ describe('keys that another gateway has made', () => {
     };
     const search = handleSearch(parts, () => nowMs);
     await follow();
-    assert.deepEqual(await search.look('due'), { added: 1, lacking: 2, withdrawn: 0 });
+    assert.deepEqual(await search.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
     await follow();
     assert.equal(ownKeys.get('shared')?.facts.resident?.['gateway-1'], shared.uri);
     assert.deepEqual(Object.keys(ownKeys.get('namesake')?.facts.resident ?? {}), ['gateway-2']);
@@ -172,7 +172,7 @@ describe('keys that another gateway has made', () => {
     const askedAfter = async (ms: number, which: 'due' | 'all' = 'due'): Promise<string[]> => {
       nowMs += ms;
       asked.length = 0;
-      await search.look(which);
+      await search.check(which);
       return asked.filter((keyId) => !ownKeys.get(keyId)?.facts.resident?.['gateway-1']);
     };
     assert.deepEqual(await askedAfter(59_000), []);

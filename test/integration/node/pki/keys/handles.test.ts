@@ -66,7 +66,7 @@ async function putIn(another: HsmPort): Promise<void> {
 
 function lookAfter(ms: number) {
   nowMs += ms;
-  return search.look('due');
+  return search.check('due');
 }
 
 before(async () => {
@@ -120,7 +120,7 @@ describe('the handles of a gateway', () => {
     const without = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
     const parts = { ledger, keys: without.keys, models: { ownKeys: ownKeys() } };
     await handleSearch(parts, () => nowMs)
-      .look('own')
+      .check('own')
       .finally(without.stop);
     assert.deepEqual(reached(), []);
   });
@@ -138,7 +138,7 @@ describe('the handles of a gateway', () => {
 
   it('stay for keys that the module has and does not sign with', async () => {
     await putIn({ ...first.hsm, sign: () => Promise.reject(new HsmError('not-supported', 'no ECDSA')) });
-    await search.look('all');
+    await search.check('all');
     assert.deepEqual(reached(), ['older', 'newer']);
   });
 
@@ -157,7 +157,7 @@ describe('the handles of a gateway', () => {
   it('stay while the files of the token are away, although it may seem empty then', async () => {
     renameSync(tokens.files, `${tokens.files}-away`);
     await assert.rejects(lookAfter(MINUTE_MS), { code: 'unavailable' });
-    await assert.rejects(search.look('all'), { code: 'unavailable' });
+    await assert.rejects(search.check('all'), { code: 'unavailable' });
     assert.deepEqual(reached(), ['older', 'newer']);
   });
 });
