@@ -3,21 +3,21 @@
  * Runs the pipeline's own stages, up to the point where keys are used.
  */
 
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
-import { describeCopy } from './result-text.ts';
+import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { parseHeader, type Header } from '#domain/formats/mime/header.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import { type CallMain, type FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type ClassifiedMail, type PlannedMail, type Version } from '#domain/mail/stages.ts';
-import { type Copy, type RecipientPlan } from '#domain/policy/plan.ts';
-import { type RuleSet } from '#domain/policy/rule-set.ts';
-import { type TriedCopy, type TriedKey } from './policy-types.ts';
+import type { TriedCopy, TriedKey } from './policy-types.ts';
+import { describeCopy } from './result-text.ts';
 
 export interface TriedDeps {
   readonly mail: ClassifiedMail;

@@ -3,30 +3,30 @@
  * (node/mail/protect/pipeline/classify/gather-facts.ts).
  */
 
-import { HEADER_BYTES_MAX, firstValue, parseHeader, type Header } from '#domain/formats/mime/header.ts';
-import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
-import { addressesIn } from '#domain/mail/author-claim.ts';
-import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
-import { composeMessage } from './compose-message.ts';
-import { describePlan } from './result-text.ts';
-import { directionOf } from '#domain/policy/facts.ts';
-import { dryRunCopies } from './dry-run-copies.ts';
-import { dryRunRuleSets, type CandidateRuleSet } from './dry-run-rule-sets.ts';
-import { effectiveFacts } from '#domain/policy/plan-commands.ts';
-import { explainRules, type EvaluatedRule } from '#domain/policy/explain.ts';
-import { formatReason, reason, type Reason } from '#domain/policy/reasons.ts';
-import { joinOctets, octetsOf, type Octets } from '#domain/formats/mime/octets.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { addressesIn } from '#domain/mail/author-claim.ts';
+import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
+import { directionOf } from '#domain/policy/facts.ts';
+import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import { effectiveFacts } from '#domain/policy/plan-commands.ts';
+import { wantsKeys } from '#domain/policy/plan-keys.ts';
+import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
+import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
+import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
-import { type CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type CheckResults } from '#domain/policy/mail-authentication.ts';
-import { type ClassifiedMail, type ReceivedMail } from '#domain/mail/stages.ts';
-import { type CompiledRuleSet } from '#domain/policy/compile.ts';
-import { type DryRunDecision, type DryRunFile, type DryRunMail } from './policy-types.ts';
-import { type SessionFacts, type SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { wantsKeys } from '#domain/policy/plan-keys.ts';
-import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
+import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { composeMessage } from './compose-message.ts';
+import { dryRunCopies } from './dry-run-copies.ts';
+import { type CandidateRuleSet, dryRunRuleSets } from './dry-run-rule-sets.ts';
+import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
+import { describePlan } from './result-text.ts';
 
 /** An uploaded .eml file: its bytes as a mail client would send them, and the default envelope derived from its header. */
 interface ReadFile {

@@ -1,7 +1,7 @@
 /** The rule sets of a dry run: the published ones, with the candidate substituted for its owner's. */
-import { compileRuleSet, type CompiledRuleSet } from '#domain/policy/compile.ts';
-import { type CallMain, type RequestFacts, type RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type RuleSet } from '#domain/policy/rule-set.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface CandidateRuleSet {
   /** The organisation that owns it; null for the shared rule set. */
