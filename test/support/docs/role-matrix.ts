@@ -14,12 +14,13 @@ export function roleMatrix(): string {
     'one organisation',
     'area',
   ];
+  const code = (name: string | null | undefined): string => (name ? `\`${name}\`` : '');
   const mark = (may: boolean): string => (may ? 'x' : '');
   const rows = ADMIN_PROCEDURES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((procedure) => [
     `\`${procedure.name}\``,
     ...ROLES.map((role) => mark(mayCall(procedure.name, [role]))),
     mark(mayCall(procedure.name, ['administrator'], 'any')),
-    procedure.access === 'public' ? 'before sign-in' : (areaOf(procedure) ?? ''),
+    procedure.access === 'public' ? 'before sign-in' : code(areaOf(procedure)),
   ]);
   return [
     '# Role matrix',
