@@ -22,20 +22,24 @@ import type { QuorumView } from './quorum-view.ts';
 import type { Follows, ReplicaStore } from './replica-store.ts';
 import type { TamperWatch } from './tamper-watch.ts';
 
-export interface TailPorts {
+/** What the tail and the sequencer of a replica share. */
+export interface ReplicaPorts {
   readonly quorum: KeyValueQuorum;
   readonly store: ReplicaStore;
-  readonly peers: PeerLog;
   readonly view: QuorumView;
   readonly events: QuorumEvents;
   readonly applier: Applier;
   readonly tamper: TamperWatch;
   readonly clock: LogClock;
+  /** True for an event that may change the key ring. It is stored before the next event is verified. */
+  readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
+}
+
+export interface TailPorts extends ReplicaPorts {
+  readonly peers: PeerLog;
   /** Whether the event is signed by a gateway authorised at its position. */
   readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
   readonly follows: Follows;
-  /** True for an event that may change the key ring. It is stored before the next event is verified. */
-  readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   readonly pollMs: number;
 }
 

@@ -137,10 +137,6 @@ export class QuorumView {
     this.#head = head;
   }
 
-  noteHeadGone(): void {
-    this.#noteAltered('the head was deleted from the quorum');
-  }
-
   noteFloor({ value, modRevision }: KeyValue): void {
     const floor = decodeHead(value);
     if (!floor || modRevision <= this.#floorRevision) return;

@@ -10,8 +10,8 @@
  *
  * An append with an unknown outcome is never reported as failed while the head it was built for is still current.
  */
+
 import { AppendQueue, type GroupLimits, type PendingAppend } from '../append-queue.ts';
-import type { LogClock } from '../checkpoints.ts';
 import { type SealedEvent, type StreamVersions, type Validation, validateGroup } from '../event-group.ts';
 import {
   type Appended,
@@ -22,18 +22,15 @@ import {
   type Position,
   type StoredEvent,
 } from '../event-log.ts';
-import { type KeyValueQuorum, QuorumError, type TxnResult } from '../key-value-quorum.ts';
+import { QuorumError, type TxnResult } from '../key-value-quorum.ts';
 import type { Signer } from '../signing.ts';
-import type { Applier } from './applier.ts';
 import type { FairTurns } from './fair-turns.ts';
 import { BlobWriter, putsOf } from './group-puts.ts';
 import { PendingAppends } from './pending-appends.ts';
-import { FETCH_EVENTS, type QuorumEvents } from './quorum-events.ts';
+import { FETCH_EVENTS } from './quorum-events.ts';
 import { EVENTS, encodeHead, eventKey, HEAD, META, positionOf } from './quorum-keys.ts';
-import type { QuorumTail } from './quorum-tail.ts';
-import type { QuorumHead, QuorumView } from './quorum-view.ts';
-import type { ReplicaStore } from './replica-store.ts';
-import type { TamperWatch } from './tamper-watch.ts';
+import type { QuorumTail, ReplicaPorts } from './quorum-tail.ts';
+import type { QuorumHead } from './quorum-view.ts';
 import type { ReplicationTiming } from './timing.ts';
 
 const GROUP: GroupLimits = {
@@ -43,21 +40,13 @@ const GROUP: GroupLimits = {
 
 const REMOVED = 'this gateway was removed from the cluster';
 
-export interface SequencerPorts {
-  readonly quorum: KeyValueQuorum;
-  readonly store: ReplicaStore;
-  readonly view: QuorumView;
-  readonly events: QuorumEvents;
+export interface SequencerPorts extends ReplicaPorts {
   readonly tail: QuorumTail;
-  readonly applier: Applier;
-  readonly tamper: TamperWatch;
   readonly versions: StreamVersions;
   readonly turns: FairTurns;
   readonly signer: Signer;
   /** False once this gateway's signature is no longer valid. An event from it would then block all other gateways. */
   readonly mayWrite: (position: Position) => boolean;
-  readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
-  readonly clock: LogClock;
   readonly random: () => number;
   readonly timing: ReplicationTiming;
 }

@@ -36,6 +36,11 @@ export interface AuthorityRenewal {
   readonly taken: readonly string[];
 }
 
+interface RenewalConfirmation {
+  readonly node: string;
+  readonly step: RenewalStep;
+}
+
 export type RenewalCommand =
   | {
       readonly type: 'AnnounceAuthorities';
@@ -44,21 +49,11 @@ export type RenewalCommand =
       readonly removals: number;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'RecordAuthoritiesTaken';
-      readonly node: string;
-      readonly step: RenewalStep;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'RecordAuthoritiesTaken'; readonly at: Instant } & RenewalConfirmation);
 
 export type RenewalEvent =
   | { readonly type: 'NodeAuthoritiesAnnounced'; readonly authorities: SomeAuthorities; readonly at: Instant }
-  | {
-      readonly type: 'NodeAuthoritiesTaken';
-      readonly node: string;
-      readonly step: RenewalStep;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'NodeAuthoritiesTaken'; readonly at: Instant } & RenewalConfirmation)
   | {
       readonly type: 'NodeAuthoritiesAdvanced';
       readonly step: Exclude<RenewalStep, 'trust'> | 'done';

@@ -26,6 +26,13 @@ export interface MemberFacts extends MemberAddresses {
   readonly nodeKey: Base64Url;
 }
 
+interface DivergenceFacts {
+  readonly node: string;
+  readonly generation: number;
+  readonly from: string;
+  readonly events: number;
+}
+
 export type ClusterCommand =
   | {
       readonly type: 'FormCluster';
@@ -68,14 +75,7 @@ export type ClusterCommand =
       readonly authorities: NodeAuthorities;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'RecordDivergence';
-      readonly node: string;
-      readonly generation: number;
-      readonly from: string;
-      readonly events: number;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'RecordDivergence'; readonly at: Instant } & DivergenceFacts)
   | { readonly type: 'RecordKeyRotation'; readonly rotation: string; readonly at: Instant }
   | RenewalCommand
   | DepartureCommand;
@@ -113,14 +113,7 @@ export type ClusterEvent =
       readonly authorities: NodeAuthorities;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'DivergenceFound';
-      readonly node: string;
-      readonly generation: number;
-      readonly from: string;
-      readonly events: number;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'DivergenceFound'; readonly at: Instant } & DivergenceFacts)
   | { readonly type: 'ClusterKeyRotated'; readonly rotation: string; readonly at: Instant }
   | RenewalEvent
   | DepartureEvent;

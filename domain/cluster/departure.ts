@@ -24,14 +24,14 @@ export interface Departure {
   readonly givenUp: string;
 }
 
+interface DepartureFacts {
+  readonly node: string;
+  readonly aim: DepartureAim;
+  readonly toPair: boolean;
+}
+
 export type DepartureCommand =
-  | {
-      readonly type: 'BeginDeparture';
-      readonly node: string;
-      readonly aim: DepartureAim;
-      readonly toPair: boolean;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'BeginDeparture'; readonly at: Instant } & DepartureFacts)
   | { readonly type: 'CallOffDeparture'; readonly node: string; readonly at: Instant }
   | {
       readonly type: 'GiveUpDeparture';
@@ -43,13 +43,7 @@ export type DepartureCommand =
     };
 
 export type DepartureEvent =
-  | {
-      readonly type: 'DepartureBegun';
-      readonly node: string;
-      readonly aim: DepartureAim;
-      readonly toPair: boolean;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'DepartureBegun'; readonly at: Instant } & DepartureFacts)
   | { readonly type: 'DepartureCalledOff'; readonly node: string; readonly at: Instant }
   | { readonly type: 'DepartureGivenUp'; readonly node: string; readonly why: string; readonly at: Instant };
 

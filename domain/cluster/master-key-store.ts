@@ -56,18 +56,8 @@ export type KeyStoreCommand =
 
 export type KeyStoreEvent =
   | ({ readonly type: 'GatewayTokenTold'; readonly at: Instant } & GatewayToken)
-  | {
-      readonly type: 'ClusterKeyMoveBegun';
-      readonly number: number;
-      readonly to: KeyStoreKind;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'ClusterKeyMoved';
-      readonly number: number;
-      readonly to: KeyStoreKind;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'ClusterKeyMoveBegun' } & KeyMove)
+  | ({ readonly type: 'ClusterKeyMoved' } & KeyMove);
 
 export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 

@@ -26,23 +26,18 @@ export interface WallTime {
   readonly time: string;
 }
 
+interface DigestChange {
+  readonly settings: DigestSettings | null;
+  readonly setAt: WallTime;
+}
+
 export type HeldDigestCommand =
   /** `setAt` is the local time of the change. Null `settings` disable the digest. */
-  | {
-      readonly type: 'SetHeldDigest';
-      readonly settings: DigestSettings | null;
-      readonly setAt: WallTime;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SetHeldDigest'; readonly at: Instant } & DigestChange)
   | { readonly type: 'TellHeld'; readonly day: string; readonly mails: number; readonly at: Instant };
 
 export type HeldDigestEvent =
-  | {
-      readonly type: 'HeldDigestSet';
-      readonly settings: DigestSettings | null;
-      readonly setAt: WallTime;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'HeldDigestSet'; readonly at: Instant } & DigestChange)
   | { readonly type: 'HeldDigestSent'; readonly day: string; readonly mails: number; readonly at: Instant };
 
 export interface HeldDigest {

@@ -5,12 +5,14 @@
  * Conditions on such facts are three-valued. `not` leaves `perhaps` unchanged, so an unknown fact never counts for or
  * against a rule.
  */
+
 import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
 import { type CompiledRule, type CompiledRuleSet, isSkipped } from './compile.ts';
 import { type Condition, compileCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import { type Party, personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
+import { OPPOSITE } from './partial-match.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
 import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
@@ -25,12 +27,6 @@ interface Evaluation {
 }
 
 type Evaluator = (evaluation: Evaluation) => PartialMatch;
-
-const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
-  always: 'never',
-  perhaps: 'perhaps',
-  never: 'always',
-};
 
 export interface CandidateRules {
   /** In rule set order. Unless `endsSurely` is set, it is also possible that no rule applies. */

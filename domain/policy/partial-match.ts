@@ -15,7 +15,7 @@ export interface KnownFacts {
 }
 
 const definite = (holds: boolean): PartialMatch => (holds ? 'always' : 'never');
-const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
+export const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
   perhaps: 'perhaps',
   never: 'always',

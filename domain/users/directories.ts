@@ -171,27 +171,22 @@ export interface Directory {
   readonly condition: DirectoryCondition;
 }
 
+interface ConditionReport {
+  readonly name: string;
+  readonly condition: DirectoryCondition;
+}
+
 export type DirectoriesCommand =
   | { readonly type: 'SetDirectory'; readonly settings: DirectorySettings; readonly at: Instant }
   | { readonly type: 'RemoveDirectory'; readonly name: string; readonly at: Instant }
   | { readonly type: 'StartDirectory'; readonly name: string; readonly at: Instant }
-  | {
-      readonly type: 'TellDirectoryCondition';
-      readonly name: string;
-      readonly condition: DirectoryCondition;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'TellDirectoryCondition'; readonly at: Instant } & ConditionReport);
 
 export type DirectoriesEvent =
   | { readonly type: 'DirectorySet'; readonly settings: DirectorySettings; readonly at: Instant }
   | { readonly type: 'DirectoryRemoved'; readonly name: string; readonly at: Instant }
   | { readonly type: 'DirectoryStarted'; readonly name: string; readonly at: Instant }
-  | {
-      readonly type: 'DirectoryConditionTold';
-      readonly name: string;
-      readonly condition: DirectoryCondition;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'DirectoryConditionTold'; readonly at: Instant } & ConditionReport);
 
 export type DirectoriesRefusal = 'malformed' | 'no-such-directory' | 'list-of-another-directory' | 'too-many';
 

@@ -50,6 +50,11 @@ export interface DirectoryLink {
   readonly id: string;
 }
 
+interface PersonChange {
+  readonly name: string;
+  readonly language: Language;
+}
+
 export type PersonCommand =
   | {
       readonly type: 'EnrolPerson';
@@ -62,12 +67,7 @@ export type PersonCommand =
       readonly link?: DirectoryLink;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'ChangePerson';
-      readonly name: string;
-      readonly language: Language;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'ChangePerson'; readonly at: Instant } & PersonChange)
   | { readonly type: 'EquipWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
   | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
   /** A null link means that operators manage the seat, regardless of any directory. */
@@ -90,12 +90,7 @@ export type PersonEvent =
       readonly link?: DirectoryLink;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'PersonChanged';
-      readonly name: string;
-      readonly language: Language;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'PersonChanged'; readonly at: Instant } & PersonChange)
   | { readonly type: 'PersonEquippedWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
   | { readonly type: 'PersonEquippedWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
   | { readonly type: 'PersonLinked'; readonly link: DirectoryLink | null; readonly at: Instant }

@@ -9,20 +9,28 @@ import { isRole, type Role } from './role.ts';
 
 export const operatorStream = (operatorId: string): string => `operator/${operatorId}`;
 
+interface OperatorFacts {
+  readonly operatorId: string;
+  readonly name: string;
+  readonly passwordHash: string;
+  /** The password was generated and must be changed at the next sign-in. */
+  readonly mustChange: boolean;
+  readonly roles: readonly Role[];
+}
+
+interface PasswordChange {
+  readonly passwordHash: string;
+  readonly mustChange: boolean;
+}
+
 export type OperatorCommand =
-  | {
+  | ({
       readonly type: 'AddOperator';
-      readonly operatorId: string;
-      readonly name: string;
-      readonly passwordHash: string;
-      /** The initial password was generated and must be changed at the first sign-in. */
-      readonly mustChange: boolean;
-      readonly roles: readonly Role[];
       readonly ownRoles?: readonly string[] | undefined;
       /** The only organisation that the operator can access. If absent, all organisations and the gateway itself. */
       readonly organisation?: string | undefined;
       readonly at: Instant;
-    }
+    } & OperatorFacts)
   | {
       readonly type: 'ChooseScope';
       /** Null means all organisations and the gateway itself. */
@@ -39,34 +47,16 @@ export type OperatorCommand =
       readonly otherAdministrators: number;
       readonly at: Instant;
     }
-  | {
-      readonly type: 'ChangePassword';
-      readonly passwordHash: string;
-      readonly mustChange: boolean;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'ChangePassword'; readonly at: Instant } & PasswordChange)
   | { readonly type: 'DisableOperator'; readonly otherAdministrators: number; readonly at: Instant }
   | { readonly type: 'EnableOperator'; readonly at: Instant };
 
 export type OperatorEvent =
-  | {
-      readonly type: 'OperatorAdded';
-      readonly operatorId: string;
-      readonly name: string;
-      readonly passwordHash: string;
-      readonly mustChange: boolean;
-      readonly roles: readonly Role[];
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'OperatorAdded'; readonly at: Instant } & OperatorFacts)
   | { readonly type: 'OperatorScopeChosen'; readonly organisation: string | null; readonly at: Instant }
   | { readonly type: 'OperatorRolesChanged'; readonly roles: readonly Role[]; readonly at: Instant }
   | { readonly type: 'OperatorOwnRolesChosen'; readonly ownRoles: readonly string[]; readonly at: Instant }
-  | {
-      readonly type: 'OperatorPasswordChanged';
-      readonly passwordHash: string;
-      readonly mustChange: boolean;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'OperatorPasswordChanged'; readonly at: Instant } & PasswordChange)
   | { readonly type: 'OperatorDisabled'; readonly at: Instant }
   | { readonly type: 'OperatorEnabled'; readonly at: Instant };
 
@@ -80,18 +70,13 @@ export type OperatorRefusal =
 
 export type Operator =
   | { readonly status: 'absent' }
-  | {
+  | ({
       readonly status: 'enabled' | 'disabled';
-      readonly operatorId: string;
-      readonly name: string;
-      readonly passwordHash: string;
-      readonly mustChange: boolean;
-      readonly roles: readonly Role[];
       /** Names of custom roles, if any. */
       readonly ownRoles?: readonly string[];
       /** Absent or null means unrestricted. */
       readonly organisation?: string | null;
-    };
+    } & OperatorFacts);
 
 export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, OperatorRefusal> = {
   zero: { status: 'absent' },

@@ -26,13 +26,13 @@ export const ownRoleStream = (name: string): string => `role/${name}`;
 /** Safe in URLs, log lines and comma-separated lists. */
 export const OWN_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
+interface RoleDefinition {
+  readonly name: string;
+  readonly permissions: readonly string[];
+}
+
 export type OwnRoleCommand =
-  | {
-      readonly type: 'DefineRole';
-      readonly name: string;
-      readonly permissions: readonly string[];
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'DefineRole'; readonly at: Instant } & RoleDefinition)
   | {
       readonly type: 'RemoveRole';
       /** The number of operators who have the role, including disabled ones (from the read model). */
@@ -41,12 +41,7 @@ export type OwnRoleCommand =
     };
 
 export type OwnRoleEvent =
-  | {
-      readonly type: 'RoleDefined';
-      readonly name: string;
-      readonly permissions: readonly string[];
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'RoleDefined'; readonly at: Instant } & RoleDefinition)
   | { readonly type: 'RoleRemoved'; readonly at: Instant };
 
 type OwnRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';

@@ -29,6 +29,12 @@ export type DeviceCertificate =
   | { readonly by: 'fingerprint'; readonly sha256: string }
   | { readonly by: 'name'; readonly name: string; readonly authority: string };
 
+interface DevicePasswordFacts {
+  readonly verifier: string;
+  /** Until when the current password remains valid alongside the new one. Null expires it immediately. */
+  readonly oldUntilMs: number | null;
+}
+
 export type DeviceCommand =
   | {
       readonly type: 'AddDevice';
@@ -37,13 +43,7 @@ export type DeviceCommand =
       readonly at: Instant;
     }
   | { readonly type: 'ChangeDevice'; readonly settings: DeviceSettings; readonly at: Instant }
-  | {
-      readonly type: 'SetDevicePassword';
-      readonly verifier: string;
-      /** Until when the current password remains valid alongside the new one. Null expires it immediately. */
-      readonly oldUntilMs: number | null;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SetDevicePassword'; readonly at: Instant } & DevicePasswordFacts)
   | { readonly type: 'DropDevicePasswords'; readonly at: Instant }
   | { readonly type: 'TrustDeviceCertificate'; readonly certificate: DeviceCertificate; readonly at: Instant }
   | {
@@ -56,12 +56,7 @@ export type DeviceCommand =
 
 export type DeviceEvent =
   | { readonly type: 'DeviceSet'; readonly settings: DeviceSettings; readonly at: Instant }
-  | {
-      readonly type: 'DevicePasswordSet';
-      readonly verifier: string;
-      readonly oldUntilMs: number | null;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'DevicePasswordSet'; readonly at: Instant } & DevicePasswordFacts)
   | { readonly type: 'DevicePasswordsDropped'; readonly at: Instant }
   | {
       readonly type: 'DeviceCertificateTrusted';

@@ -5,6 +5,7 @@
  * Stream `dkim/<domain>`. Keys come in pairs, RSA and Ed25519 (RFC 8463 §5), each with its own selector. The private
  * keys are stored encrypted in their own streams, like all others (key-record.ts).
  */
+
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
@@ -19,24 +20,19 @@ export interface DkimKey {
   readonly publicKey: Base64Url;
 }
 
+interface NewDkimKeys {
+  readonly name: string;
+  readonly keys: readonly DkimKey[];
+}
+
 export type DkimCommand =
-  | {
-      readonly type: 'MakeDkimKeys';
-      readonly name: string;
-      readonly keys: readonly DkimKey[];
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'MakeDkimKeys'; readonly at: Instant } & NewDkimKeys)
   | { readonly type: 'SignWithDkimKeys'; readonly name: string; readonly at: Instant }
   | { readonly type: 'StopDkimSigning'; readonly at: Instant }
   | { readonly type: 'RevokeDkimKeys'; readonly name: string; readonly at: Instant };
 
 export type DkimEvent =
-  | {
-      readonly type: 'DkimKeysMade';
-      readonly name: string;
-      readonly keys: readonly DkimKey[];
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'DkimKeysMade'; readonly at: Instant } & NewDkimKeys)
   /** The keys that were signing until then become `former`. */
   | { readonly type: 'DkimSigningBegun'; readonly name: string; readonly at: Instant }
   | { readonly type: 'DkimSigningStopped'; readonly at: Instant }

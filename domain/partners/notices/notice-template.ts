@@ -99,21 +99,16 @@ export function applyCustomText(
   };
 }
 
+interface DomainTemplate {
+  readonly domain: string;
+  readonly template: NoticeTemplate;
+}
+
 export type NoticeTemplateCommand =
-  | {
-      readonly type: 'SetNoticeTemplate';
-      readonly domain: string;
-      readonly template: NoticeTemplate;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SetNoticeTemplate'; readonly at: Instant } & DomainTemplate)
   | { readonly type: 'RemoveNoticeTemplate'; readonly at: Instant };
 export type NoticeTemplateEvent =
-  | {
-      readonly type: 'NoticeTemplateSet';
-      readonly domain: string;
-      readonly template: NoticeTemplate;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'NoticeTemplateSet'; readonly at: Instant } & DomainTemplate)
   | { readonly type: 'NoticeTemplateRemoved'; readonly at: Instant };
 type NoticeTemplateRefusal = 'malformed' | 'unknown';
 

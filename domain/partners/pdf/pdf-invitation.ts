@@ -11,31 +11,23 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 export const pdfInvitationStream = (sender: string, recipient: string): string =>
   `pdf-invitation/${addressKey(sender)}/${addressKey(recipient)}`;
 
+interface InvitationFacts {
+  readonly sender: string;
+  readonly recipient: string;
+  /** The waiting message and its sender. */
+  readonly spoolId: string;
+  readonly invitedBy: string;
+  readonly expiresAt: Instant;
+}
+
 export type PdfInvitationCommand =
-  | {
-      readonly type: 'InvitePdfPartner';
-      readonly sender: string;
-      readonly recipient: string;
-      /** The waiting message and its sender. */
-      readonly spoolId: string;
-      readonly invitedBy: string;
-      readonly expiresAt: Instant;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'InvitePdfPartner'; readonly at: Instant } & InvitationFacts)
   | { readonly type: 'RemindPdfPartner'; readonly number: number; readonly at: Instant }
   | { readonly type: 'AcceptPdfInvitation'; readonly at: Instant }
   | { readonly type: 'ExpirePdfInvitation'; readonly at: Instant };
 
 export type PdfInvitationEvent =
-  | {
-      readonly type: 'PdfPartnerInvited';
-      readonly sender: string;
-      readonly recipient: string;
-      readonly spoolId: string;
-      readonly invitedBy: string;
-      readonly expiresAt: Instant;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'PdfPartnerInvited'; readonly at: Instant } & InvitationFacts)
   | { readonly type: 'PdfPartnerReminded'; readonly number: number; readonly at: Instant }
   | { readonly type: 'PdfInvitationAccepted'; readonly at: Instant }
   | { readonly type: 'PdfInvitationExpired'; readonly at: Instant };
@@ -44,18 +36,13 @@ export type PdfInvitationRefusal = 'unknown' | 'expired' | 'not-yet';
 
 export type PdfInvitation =
   | { readonly status: 'absent' }
-  | {
+  | ({
       readonly status: 'open' | 'accepted' | 'expired';
-      readonly sender: string;
-      readonly recipient: string;
-      readonly spoolId: string;
-      readonly invitedBy: string;
       readonly since: Instant;
-      readonly expiresAt: Instant;
       readonly reminders: number;
       /** When it was accepted or expired. */
       readonly endedAt: Instant | null;
-    };
+    } & InvitationFacts);
 
 export const pdfInvitationDecider: Decider<
   PdfInvitationCommand,

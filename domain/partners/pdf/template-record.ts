@@ -62,21 +62,16 @@ export type TemplateRecord = z.infer<typeof templateSchema>;
 
 export const EMPTY_TEMPLATE: TemplateRecord = templateSchema.parse({});
 
+interface DomainTemplate {
+  readonly domain: string;
+  readonly template: TemplateRecord;
+}
+
 export type TemplateCommand =
-  | {
-      readonly type: 'SetPdfTemplate';
-      readonly domain: string;
-      readonly template: TemplateRecord;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SetPdfTemplate'; readonly at: Instant } & DomainTemplate)
   | { readonly type: 'RemovePdfTemplate'; readonly at: Instant };
 export type TemplateEvent =
-  | {
-      readonly type: 'PdfTemplateSet';
-      readonly domain: string;
-      readonly template: TemplateRecord;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'PdfTemplateSet'; readonly at: Instant } & DomainTemplate)
   | { readonly type: 'PdfTemplateRemoved'; readonly at: Instant };
 export type TemplateRefusal = 'malformed' | 'unknown';
 

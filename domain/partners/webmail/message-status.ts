@@ -24,37 +24,26 @@ interface RecallFacts {
   readonly by: 'operator' | 'sender';
 }
 
+interface RecallAnswer {
+  readonly server: string;
+  readonly found: RecallFinding;
+  readonly node: string;
+}
+
+interface NotificationFacts {
+  readonly what: SenderNotification;
+  readonly node: string;
+}
+
 export type MessageStatusCommand =
   | ({ readonly type: 'TakeLetterBack'; readonly at: Instant } & RecallFacts)
-  | {
-      readonly type: 'AnswerForLetter';
-      readonly server: string;
-      readonly found: RecallFinding;
-      readonly node: string;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'TellOfLetter';
-      readonly what: SenderNotification;
-      readonly node: string;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'AnswerForLetter'; readonly at: Instant } & RecallAnswer)
+  | ({ readonly type: 'TellOfLetter'; readonly at: Instant } & NotificationFacts);
 
 export type MessageStatusEvent =
   | ({ readonly type: 'WebmailLetterRecalled'; readonly at: Instant } & RecallFacts)
-  | {
-      readonly type: 'WebmailRecallAnswered';
-      readonly server: string;
-      readonly found: RecallFinding;
-      readonly node: string;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'WebmailSenderTold';
-      readonly what: SenderNotification;
-      readonly node: string;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'WebmailRecallAnswered'; readonly at: Instant } & RecallAnswer)
+  | ({ readonly type: 'WebmailSenderTold'; readonly at: Instant } & NotificationFacts);
 
 export interface Recall extends RecallFacts {
   readonly found: Readonly<Record<string, RecallFinding>>;

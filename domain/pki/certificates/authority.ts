@@ -43,21 +43,21 @@ export interface RevokedSerial {
 
 type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
 
+interface SerialRevocation {
+  readonly serial: string;
+  readonly reason: RevocationReason;
+  readonly notAfter: Instant;
+}
+
+interface BulkRevocation {
+  readonly serials: readonly SerialWithExpiry[];
+  readonly reason: RevocationReason;
+}
+
 export type AuthorityCommand =
   | ({ readonly type: 'CreateAuthority'; readonly at: Instant } & AuthorityFacts)
-  | {
-      readonly type: 'RevokeSerial';
-      readonly serial: string;
-      readonly reason: RevocationReason;
-      readonly notAfter: Instant;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'RevokeSerials';
-      readonly serials: readonly SerialWithExpiry[];
-      readonly reason: RevocationReason;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'RevokeSerial'; readonly at: Instant } & SerialRevocation)
+  | ({ readonly type: 'RevokeSerials'; readonly at: Instant } & BulkRevocation)
   | ({ readonly type: 'RecordCrl'; readonly at: Instant } & IssuedCrl)
   /** Takes the private key offline, so that no gateway has it. */
   | { readonly type: 'RemoveAuthorityKey'; readonly at: Instant }
@@ -66,19 +66,8 @@ export type AuthorityCommand =
 
 export type AuthorityEvent =
   | ({ readonly type: 'AuthorityCreated'; readonly at: Instant } & AuthorityFacts)
-  | {
-      readonly type: 'SerialRevoked';
-      readonly serial: string;
-      readonly reason: RevocationReason;
-      readonly notAfter: Instant;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'SerialsRevoked';
-      readonly serials: readonly SerialWithExpiry[];
-      readonly reason: RevocationReason;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SerialRevoked'; readonly at: Instant } & SerialRevocation)
+  | ({ readonly type: 'SerialsRevoked'; readonly at: Instant } & BulkRevocation)
   | ({ readonly type: 'CrlIssued'; readonly at: Instant } & IssuedCrl)
   | { readonly type: 'AuthorityKeyRemoved'; readonly at: Instant }
   | { readonly type: 'AuthorityKeyLent'; readonly until: Instant; readonly at: Instant };

@@ -45,22 +45,17 @@ export const VALIDITY_DAYS_MIN = 90;
 /** One day less than S/MIME BR §6.3.2 allows, because it counts any extra second as a whole day. */
 export const VALIDITY_DAYS_MAX = 824;
 
+interface DomainProfile {
+  readonly domain: string;
+  readonly profile: CertificateProfile;
+}
+
 export type ProfileCommand =
-  | {
-      readonly type: 'SetCertificateProfile';
-      readonly domain: string;
-      readonly profile: CertificateProfile;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'SetCertificateProfile'; readonly at: Instant } & DomainProfile)
   | { readonly type: 'RemoveCertificateProfile'; readonly at: Instant };
 
 export type ProfileEvent =
-  | {
-      readonly type: 'CertificateProfileSet';
-      readonly domain: string;
-      readonly profile: CertificateProfile;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'CertificateProfileSet'; readonly at: Instant } & DomainProfile)
   | { readonly type: 'CertificateProfileRemoved'; readonly at: Instant };
 
 export type ProfileRefusal = 'validity-out-of-range';

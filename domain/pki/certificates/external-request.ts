@@ -27,6 +27,12 @@ export interface RetryState {
   readonly resume: string;
 }
 
+interface RequestAnswer {
+  /** Hex SHA-256. */
+  readonly certificate: string;
+  readonly notAfter: Instant;
+}
+
 export type ExternalRequestCommand =
   /** Erased together with the user and the key. */
   | { readonly type: 'EraseExternalRequest'; readonly at: Instant }
@@ -38,25 +44,14 @@ export type ExternalRequestCommand =
       readonly at: Instant;
     } & RetryState)
   | { readonly type: 'RefuseExternalRequest'; readonly why: string; readonly at: Instant }
-  | {
-      readonly type: 'AnswerExternalRequest';
-      readonly certificate: string;
-      readonly notAfter: Instant;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'AnswerExternalRequest'; readonly at: Instant } & RequestAnswer);
 
 export type ExternalRequestEvent =
   | { readonly type: 'ExternalRequestErased'; readonly at: Instant }
   | ({ readonly type: 'ExternallyRequested'; readonly at: Instant } & RequestForKey)
   | ({ readonly type: 'ExternalRequestPutOff'; readonly at: Instant } & RetryState)
   | { readonly type: 'ExternalRequestRefused'; readonly why: string; readonly at: Instant }
-  | {
-      readonly type: 'ExternalRequestAnswered';
-      /** Hex SHA-256. */
-      readonly certificate: string;
-      readonly notAfter: Instant;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'ExternalRequestAnswered'; readonly at: Instant } & RequestAnswer);
 
 interface SentRequest extends RequestForKey {
   /** Hex SHA-256 of the previously issued certificate that this request renews, or null. */

@@ -19,23 +19,18 @@ export interface AuthorityRequest {
   readonly request: Base64Url;
 }
 
+interface IssuerChoice {
+  readonly purpose: AuthorityPurpose;
+  readonly authorityId: string;
+}
+
 export type IssuingCommand =
-  | {
-      readonly type: 'ChooseIssuingAuthority';
-      readonly purpose: AuthorityPurpose;
-      readonly authorityId: string;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'ChooseIssuingAuthority'; readonly at: Instant } & IssuerChoice)
   | ({ readonly type: 'RequestAuthority'; readonly at: Instant } & AuthorityRequest)
   | { readonly type: 'DropAuthorityRequest'; readonly authorityId: string; readonly at: Instant };
 
 export type IssuingEvent =
-  | {
-      readonly type: 'IssuingAuthorityChosen';
-      readonly purpose: AuthorityPurpose;
-      readonly authorityId: string;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'IssuingAuthorityChosen'; readonly at: Instant } & IssuerChoice)
   | ({ readonly type: 'AuthorityRequested'; readonly at: Instant } & AuthorityRequest)
   | { readonly type: 'AuthorityRequestDropped'; readonly authorityId: string; readonly at: Instant };
 

@@ -33,39 +33,28 @@ export interface ReissueFailure {
   readonly why: string;
 }
 
+interface ReissueStart {
+  readonly plan: ReissuePlan;
+  readonly people: number;
+}
+
+interface ReissueResult {
+  readonly done: number;
+  readonly failed: readonly ReissueFailure[];
+  readonly cancelled: boolean;
+}
+
 export type ReissueCommand =
-  | {
-      readonly type: 'BeginReissue';
-      readonly plan: ReissuePlan;
-      readonly people: number;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'BeginReissue'; readonly at: Instant } & ReissueStart)
   | { readonly type: 'PauseReissue'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
   | { readonly type: 'ResumeReissue'; readonly perMinute: number | null; readonly at: Instant }
-  | {
-      readonly type: 'EndReissue';
-      readonly done: number;
-      readonly failed: readonly ReissueFailure[];
-      readonly cancelled: boolean;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'EndReissue'; readonly at: Instant } & ReissueResult);
 
 export type ReissueEvent =
-  | {
-      readonly type: 'ReissueBegun';
-      readonly plan: ReissuePlan;
-      readonly people: number;
-      readonly at: Instant;
-    }
+  | ({ readonly type: 'ReissueBegun'; readonly at: Instant } & ReissueStart)
   | { readonly type: 'ReissuePaused'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
   | { readonly type: 'ReissueResumed'; readonly perMinute: number | null; readonly at: Instant }
-  | {
-      readonly type: 'ReissueEnded';
-      readonly done: number;
-      readonly failed: readonly ReissueFailure[];
-      readonly cancelled: boolean;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'ReissueEnded'; readonly at: Instant } & ReissueResult);
 
 export type ReissueRefusal = 'nobody-to-do' | 'one-is-under-way' | 'none-is-under-way';
 

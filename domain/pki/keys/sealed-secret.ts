@@ -1,5 +1,5 @@
 /**
- * A sealed secret as stored in an event: the JSON form of the `keys` process's SealedSecret.
+ * A sealed secret as stored in an event: the JSON form of `SealedSecret`.
  *
  * It is encrypted with the data key of `subject`, so erasing that data key erases the secret.
  */
@@ -12,19 +12,25 @@ export interface RecordedSecret {
   readonly ciphertext: Base64Url;
 }
 
-interface SealedBytes {
+/** A secret encrypted with AES-256-GCM under its subject's data key. */
+export interface SealedSecret {
   readonly v: 1;
+  /**
+   * The owner of the data key: `person/<address>`, `authority/<id>`, `partner/<address>`, `connection/<id>`, or
+   * `import/<keyId>` if only the imported file identifies the owner.
+   */
   readonly subject: string;
+  /** Additional data is `stream|version|kind` of the event that will carry it. */
   readonly nonce: Uint8Array;
   readonly ciphertext: Uint8Array;
 }
 
-export function recordSecret(secret: SealedBytes): RecordedSecret {
+export function recordSecret(secret: SealedSecret): RecordedSecret {
   const { v, subject, nonce, ciphertext } = secret;
   return { v, subject, nonce: toBase64Url(nonce), ciphertext: toBase64Url(ciphertext) };
 }
 
-export function secretOfRecord(record: RecordedSecret): SealedBytes {
+export function secretOfRecord(record: RecordedSecret): SealedSecret {
   const { v, subject, nonce, ciphertext } = record;
   return { v, subject, nonce: fromBase64Url(nonce), ciphertext: fromBase64Url(ciphertext) };
 }

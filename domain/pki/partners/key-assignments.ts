@@ -15,26 +15,21 @@ export const reachStream = (target: string): string => `reach/${addressKey(targe
 export const TAG_MARKS = ['+', '-', 'none'] as const;
 export type TagMark = (typeof TAG_MARKS)[number];
 
+interface TagMarkChoice {
+  readonly target: string;
+  readonly mark: TagMark;
+}
+
 export type ReachCommand =
   /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
   | { readonly type: 'AssignKey'; readonly target: string; readonly key: string; readonly at: Instant }
   | { readonly type: 'UnassignKey'; readonly target: string; readonly key: string; readonly at: Instant }
-  | {
-      readonly type: 'ChooseTagMark';
-      readonly target: string;
-      readonly mark: TagMark;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'ChooseTagMark'; readonly at: Instant } & TagMarkChoice);
 
 export type ReachEvent =
   | { readonly type: 'KeyAssigned'; readonly target: string; readonly key: string; readonly at: Instant }
   | { readonly type: 'KeyUnassigned'; readonly target: string; readonly key: string; readonly at: Instant }
-  | {
-      readonly type: 'TagMarkChosen';
-      readonly target: string;
-      readonly mark: TagMark;
-      readonly at: Instant;
-    };
+  | ({ readonly type: 'TagMarkChosen'; readonly at: Instant } & TagMarkChoice);
 
 export type ReachRefusal = 'unknown';
 

@@ -13,6 +13,7 @@
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { HeadPurpose, SignedHead } from '#consensus/signed-head.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 const FORMAT_NAME = 'sealgate-log-export';
 const FORMAT_VERSION = 1;
@@ -110,7 +111,7 @@ export function headLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
 
 /** `line` includes its line feed. Throws an Error that describes the problem. */
 export function parseHeader(line: Buffer): ExportHeader {
-  const header = headerSchema.safeParse(parseJson(line));
+  const header = headerSchema.safeParse(parseJsonOrNull(line.toString('utf8')));
   if (!header.success) throw new Error('is not the header of an exported log');
   const canonical = headerLine(header.data.clusterId, header.data.keys);
   if (!Buffer.from(canonical).equals(line)) throw new Error('is not in the canonical export format');
@@ -118,7 +119,7 @@ export function parseHeader(line: Buffer): ExportHeader {
 }
 
 export function parseLine(line: Buffer): ExportLine {
-  const read = lineSchema.safeParse(parseJson(line));
+  const read = lineSchema.safeParse(parseJsonOrNull(line.toString('utf8')));
   if (!read.success) throw new Error('is not a line of an exported log');
   const result = lineOf(read.data);
   const canonical = result.kind === 'event' ? eventLine(result.event) : headLine(result.kind, result.head);
@@ -150,14 +151,6 @@ function headOf(purpose: HeadPurpose, read: z.infer<typeof headSchema>): SignedH
     hash: Buffer.from(read.hash, 'hex'),
     signature: Buffer.from(read.signature, 'base64url'),
   };
-}
-
-function parseJson(line: Buffer): unknown {
-  try {
-    return JSON.parse(line.toString('utf8'));
-  } catch {
-    return null;
-  }
 }
 
 const base64url = (value: Uint8Array): string => Buffer.from(value).toString('base64url');

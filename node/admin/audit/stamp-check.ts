@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { HASH_BYTES } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { STAMPS_STREAM, stampedText } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
@@ -70,7 +71,9 @@ export class StampCheck {
   }
 
   #check(event: StoredEvent, clusterId: string): string | null {
-    const payload = payloadSchema.safeParse(jsonOf(event.payload)).data;
+    const payload = payloadSchema.safeParse(
+      parseJsonOrNull(Buffer.from(event.payload).toString('utf8')),
+    ).data;
     if (!payload) return 'is not a time stamp';
     const position = Number(payload.position);
     const isBetween = position > Number(this.#last?.position ?? 0) && position < event.position;
@@ -118,12 +121,4 @@ function parseCertificates(certificates: readonly Uint8Array[]): X509Certificate
       return []; // No path can use an unparsable certificate.
     }
   });
-}
-
-function jsonOf(payload: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(payload).toString('utf8'));
-  } catch {
-    return null;
-  }
 }

@@ -4,25 +4,16 @@
  * It cannot contain scripts, forms or any action other than the links passed to `link`.
  */
 import { randomBytes } from 'node:crypto';
-import type { PdfImage } from './image/image.ts';
-import { isTransposed } from './image/image.ts';
+import { isTransposed, type PdfImage } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
 import { DocumentFont } from './text/document-font.ts';
 import type { Typeface } from './text/typeface.ts';
-import { metadataXml } from './write/metadata.ts';
+import { type DocumentFacts, metadataXml } from './write/metadata.ts';
 import { type Bookmark, writeOutline } from './write/outline.ts';
 import type { PdfFile } from './write/pdf-file.ts';
 import { annotationKey, formKey, StructureNode, type TaggedForm, writeStructure } from './write/structure.ts';
 import { name, type PdfDictionary, type PdfRef, type PdfValue } from './write/values.ts';
-
-export interface DocumentFacts {
-  readonly title: string;
-  readonly author: string;
-  /** BCP 47 */
-  readonly language: string;
-  readonly createdMs: number;
-}
 
 interface Link {
   readonly ref: PdfRef;

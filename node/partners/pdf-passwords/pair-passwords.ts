@@ -24,8 +24,8 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeysPort, SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
+import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeysPort, SecretPlace } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import {
   appendWithRetry,

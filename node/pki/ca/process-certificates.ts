@@ -11,14 +11,10 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import {
-  certificatePath,
-  certificatesIn,
-  publicKeyPath,
-  writeAtomically,
-} from '#node/pki/tls/certificate-folder.ts';
+import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -118,7 +114,7 @@ async function issueCertificate(
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }
   const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
-  writeAtomically(
+  replaceFile(
     certificatePath(folder),
     all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
     SHOWN_MODE,

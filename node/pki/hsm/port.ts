@@ -84,6 +84,13 @@ export interface HsmKey {
   readonly uri: string;
 }
 
+export interface RsaRequest {
+  readonly uri: string;
+  readonly transport: KeyTransport;
+  readonly ciphertext: Uint8Array;
+  readonly lengthBytes: number;
+}
+
 export interface HsmPort {
   status(request: Record<never, never>): Promise<HsmStatus>;
 
@@ -120,12 +127,7 @@ export interface HsmPort {
   /** Like `KeysPort.sign`: `tbs` is the message, and an ECDSA signature is DER. */
   sign(request: { uri: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
   /** Like `KeysPort.unwrapRsa`: always returns `lengthBytes` bytes, which are random if the padding is invalid. */
-  unwrapRsa(request: {
-    uri: string;
-    transport: KeyTransport;
-    ciphertext: Uint8Array;
-    lengthBytes: number;
-  }): Promise<Uint8Array>;
+  unwrapRsa(request: RsaRequest): Promise<Uint8Array>;
   /** Like `KeysPort.deriveSharedSecret`: returns the raw shared secret. */
   deriveSharedSecret(request: { uri: string; peerPublicKey: Uint8Array }): Promise<Uint8Array>;
   /** Removes the private and the public key. Permanent and idempotent. */

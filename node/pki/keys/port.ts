@@ -12,6 +12,7 @@
 
 import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
 
@@ -189,19 +190,6 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
 }
 
 // Sealed secrets in events: private keys and passwords.
-
-/** A secret as stored in an event, encrypted with AES-256-GCM under its subject's data key. */
-export interface SealedSecret {
-  readonly v: 1;
-  /**
-   * The owner of the data key: `person/<address>`, `authority/<id>`, `partner/<address>`, `connection/<id>`, or
-   * `import/<keyId>` if only the imported file identifies the owner.
-   */
-  readonly subject: string;
-  /** Additional data is `stream|version|kind` of the event that will carry it. */
-  readonly nonce: Uint8Array;
-  readonly ciphertext: Uint8Array;
-}
 
 /** Names the event that will carry a sealed secret; bound as additional data, so it cannot be moved to another event. */
 export interface SecretPlace {

@@ -7,10 +7,11 @@
  */
 
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLL_MS = 500; // Short for the first start, so that the certificate is in use moments after the CA is created.
@@ -32,17 +33,12 @@ export interface ServerCertificate {
   readonly key: Buffer;
 }
 
-export function writeAtomically(path: string, content: string, mode: number): void {
-  writeFileSync(`${path}.tmp`, content, { mode });
-  renameSync(`${path}.tmp`, path);
-}
-
 /** P-256, which every TLS 1.2 implementation supports and which is fast to generate. */
 function makeKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  writeAtomically(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
+  replaceFile(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
   // Written last, so that its private key always exists.
-  writeAtomically(
+  replaceFile(
     publicKeyPath(folder),
     publicKey.export({ type: 'spki', format: 'pem' }).toString(),
     SHOWN_MODE,

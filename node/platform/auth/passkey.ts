@@ -6,6 +6,7 @@
  */
 import { createHash, createPublicKey, type KeyObject, timingSafeEqual, verify } from 'node:crypto';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 const USER_PRESENT = 0x01; // §6.1
 const USER_VERIFIED = 0x04;
@@ -54,7 +55,7 @@ export function newPasskey(
   relyingParty: RelyingParty,
   atMs: number,
 ): Passkey | null {
-  const created = registrationSchema.safeParse(jsonOf(json));
+  const created = registrationSchema.safeParse(parseJsonOrNull(json));
   if (!created.success) return null;
   const { id, client, publicKey, data } = created.data;
   if (!matchesClientData(client, 'webauthn.create', challenge, relyingParty)) return null;
@@ -70,7 +71,7 @@ export function signingPasskey(
   challenge: string,
   relyingParty: RelyingParty,
 ): Passkey | null {
-  const assertion = assertionSchema.safeParse(jsonOf(json));
+  const assertion = assertionSchema.safeParse(parseJsonOrNull(json));
   if (!assertion.success) return null;
   const { id, client, signature } = assertion.data;
   const data = Buffer.from(assertion.data.data, 'base64url');
@@ -91,7 +92,7 @@ export function signingPasskey(
 
 /** The passkey id and user-verification flag that an assertion claims. Trust them only after `signingPasskey` has succeeded. */
 export function claimOfPasskey(json: string): { readonly id: string; readonly isVerified: boolean } | null {
-  const assertion = assertionSchema.safeParse(jsonOf(json));
+  const assertion = assertionSchema.safeParse(parseJsonOrNull(json));
   if (!assertion.success) return null;
   const flags = Buffer.from(assertion.data.data, 'base64url')[FLAGS_AT] ?? 0;
   return { id: assertion.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
@@ -105,7 +106,7 @@ function matchesClientData(
   challenge: string,
   { origin }: RelyingParty,
 ): boolean {
-  const parsed = clientSchema.safeParse(jsonOf(Buffer.from(client, 'base64url').toString('utf8')));
+  const parsed = clientSchema.safeParse(parseJsonOrNull(Buffer.from(client, 'base64url').toString('utf8')));
   return (
     parsed.success &&
     parsed.data.type === type &&
@@ -124,14 +125,6 @@ function keyOf(spki: string): KeyObject | null {
   try {
     const key = createPublicKey({ key: Buffer.from(spki, 'base64url'), format: 'der', type: 'spki' });
     return ['ec', 'ed25519', 'rsa'].includes(key.asymmetricKeyType ?? '') ? key : null;
-  } catch {
-    return null;
-  }
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
   } catch {
     return null;
   }

@@ -10,15 +10,7 @@ import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
 import { bounded } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
-import type { RecordsResult, RecordType } from './port.ts';
-
-interface Query {
-  readonly name: string;
-  readonly type: RecordType;
-  readonly timeoutMs: number;
-  /** Bypasses the cache. */
-  readonly fresh?: boolean | undefined;
-}
+import type { RecordsQuery, RecordsResult } from './port.ts';
 
 const CACHE_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
 const FAILURE_CACHE_MS = 5_000;
@@ -30,7 +22,7 @@ const UNANSWERED_MAX = 8;
 const FAIL_FAST_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
-export function dnsRecords(server: Server | null): (query: Query) => Promise<RecordsResult> {
+export function dnsRecords(server: Server | null): (query: RecordsQuery) => Promise<RecordsResult> {
   const cache = new LRUCache<string, { readonly end: Promise<RecordsResult>; untilMs: number }>({
     max: CACHE_ENTRIES_MAX,
   });
@@ -38,7 +30,7 @@ export function dnsRecords(server: Server | null): (query: Query) => Promise<Rec
   let unanswered = 0;
   let failFastUntilMs = 0;
 
-  async function resolve({ name, type, timeoutMs }: Query): Promise<RecordsResult> {
+  async function resolve({ name, type, timeoutMs }: RecordsQuery): Promise<RecordsResult> {
     if (performance.now() < failFastUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
     const end = await bounded(timeoutMs, async (signal): Promise<RecordsResult> => {

@@ -183,6 +183,14 @@ export type DnsResult =
 
 export type RecordType = 'A' | 'AAAA' | 'MX' | 'TXT' | 'PTR' | 'CNAME';
 
+export interface RecordsQuery {
+  readonly name: string;
+  readonly type: RecordType;
+  readonly timeoutMs: number;
+  /** Bypasses the cache. */
+  readonly fresh?: boolean | undefined;
+}
+
 export type RecordsResult =
   /** In the format of `dns.resolve` for the type. */
   | { readonly kind: 'ok'; readonly records: readonly unknown[] }
@@ -219,12 +227,7 @@ export interface FetchPort {
    */
   askDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
   /** Not validated, and cached for up to a minute unless `fresh` is set. */
-  dnsRecords(request: {
-    name: string;
-    type: RecordType;
-    timeoutMs: number;
-    fresh?: boolean;
-  }): Promise<RecordsResult>;
+  dnsRecords(request: RecordsQuery): Promise<RecordsResult>;
   /** Resolves as `send` does for delivery. Without a validating resolver, no answer is secure. */
   secureRecords(request: { name: string; type: SecureType }): Promise<SecureResult>;
 }

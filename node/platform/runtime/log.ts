@@ -53,3 +53,9 @@ export function processLog(name: string): Log {
     { write: writeLogLine },
   );
 }
+
+/** The top stack frames, without the error message, which may contain untrusted input. */
+export function stackFrames(error: unknown): string[] {
+  const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
+  return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
+}

@@ -7,6 +7,7 @@
 import { createHash, verify } from 'node:crypto';
 import { z } from 'zod';
 import { ed25519PublicKey, type Signer } from '#consensus/signing.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { BackupError, damagedBackup } from './backup-error.ts';
 
 export const ENTRY = {
@@ -59,9 +60,9 @@ export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
 
 /** Parses and verifies the manifest. `digest` is the hash of everything read before it. */
 export function verifyManifest(bytes: Buffer, digest: string): Manifest {
-  const signed = signedSchema.safeParse(jsonOf(bytes.toString('utf8')));
+  const signed = signedSchema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
   if (!signed.success) throw damagedBackup('its manifest cannot be read');
-  const json = jsonOf(signed.data.manifest) as { format?: number } | null;
+  const json = parseJsonOrNull(signed.data.manifest) as { format?: number } | null;
   if ((json?.format ?? 0) > BACKUP_FORMAT)
     throw new BackupError('A newer version of Sealgate made this backup. Install that version first.');
   const { data: manifest } = manifestSchema.safeParse(json);
@@ -74,14 +75,6 @@ export function verifyManifest(bytes: Buffer, digest: string): Manifest {
   )
     throw new BackupError('This backup was changed after the gateway signed it. Do not use it.');
   return manifest;
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 /** The fingerprint that an operator notes down to authenticate this gateway's backups later. */

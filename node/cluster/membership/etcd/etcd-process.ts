@@ -8,19 +8,11 @@
  */
 
 import { spawn } from 'node:child_process';
-import {
-  closeSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 import { connectToUnit, isPackaged, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 
@@ -75,7 +67,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
     child.unref();
     const pid = child.pid!;
     try {
-      writeAtomically(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`);
+      replaceFile(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`, FILE_MODE);
     } catch (error) {
       child.kill('SIGKILL'); // Without a pid file (the disk is full) it could not be found again and would keep the ports.
       throw error;
@@ -179,11 +171,6 @@ function openLog(path: string): number {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
   return openSync(path, 'a', FILE_MODE);
-}
-
-function writeAtomically(path: string, content: string): void {
-  writeFileSync(`${path}.tmp`, content, { mode: FILE_MODE });
-  renameSync(`${path}.tmp`, path);
 }
 
 /** Returns an empty string if the file cannot be read. */

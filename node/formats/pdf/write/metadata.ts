@@ -3,9 +3,10 @@
  */
 import { Buffer } from 'node:buffer';
 
-interface MetadataFacts {
+export interface DocumentFacts {
   readonly title: string;
   readonly author: string;
+  /** BCP 47 */
   readonly language: string;
   readonly createdMs: number;
 }
@@ -19,7 +20,7 @@ const escaped = (text: string): string =>
     .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '')
     .replace(/[&<>]/g, (c) => ESCAPES[c]!);
 
-export function metadataXml({ title, author, language, createdMs }: MetadataFacts): Uint8Array {
+export function metadataXml({ title, author, language, createdMs }: DocumentFacts): Uint8Array {
   const created = new Date(createdMs).toISOString();
   return Buffer.from(`<?xpacket begin="\ufeff" id="W5M0MpCehiHzreSzNTczkc9d"?>
 <x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="http://www.w3.org/1999/02/22-rdf-syntax-ns#">

@@ -9,7 +9,7 @@ import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import { type Log, stackFrames } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -47,16 +47,10 @@ function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Pro
     calls: validatedCalls(REQUESTS, backend),
     onFault: (error, method) =>
       log.error(
-        { method, fault: (error as Error).name, at: stackFramesOf(error) },
+        { method, fault: (error as Error).name, at: stackFrames(error) },
         'portal back end call failed',
       ),
   });
-}
-
-/** The top stack frames, without the error message, which may contain untrusted input. */
-function stackFramesOf(error: unknown): string[] {
-  const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
-  return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
 }
 
 export interface BackendServices {

@@ -4,10 +4,12 @@
  * The file is checked at most every CHECK_MS. If it is missing there are none; if it is unreadable, the previous list
  * stays.
  */
+
 import { readFileSync, statSync } from 'node:fs';
-import { BlockList, isIPv6 } from 'node:net';
+import type { BlockList } from 'node:net';
 import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
+import { blockListOf } from '#node/platform/auth/peer-list.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const CHECK_MS = 250; // The same interval as for mail domains.
@@ -74,17 +76,7 @@ function peerOf(server: z.infer<typeof file>['servers'][number]): CloudPeer {
     tenantId,
     mailboxHost,
     proofs: proofs.map((digest) => Buffer.from(digest, 'base64url')),
-    ranges: listOf(ranges),
-    unverified: listOf(unverified),
+    ranges: blockListOf(ranges),
+    unverified: blockListOf(unverified),
   };
-}
-
-function listOf(ranges: readonly string[]): BlockList {
-  const list = new BlockList();
-  for (const range of ranges) {
-    const [address = '', prefix] = range.split('/');
-    const family = isIPv6(address) ? 'ipv6' : 'ipv4';
-    list.addSubnet(address, Number(prefix ?? (family === 'ipv6' ? 128 : 32)), family);
-  }
-  return list;
 }

@@ -142,21 +142,11 @@ export function providersBy(
   return ({ way: route }) => (providers.length === 0 || route.kind !== 'mx' ? null : find(route.domain));
 }
 
-export interface DestinationLimits {
-  /** Whether another message may start now. */
-  mayBegin(): boolean;
-  begins(): void;
-  /** Adapts to the results for one message. */
-  onResults(results: readonly DeliveryResult[]): void;
+export interface DestinationLimits extends Omit<Throttle, 'connectionsMax'> {
   /** `open` is the current number of connections. */
   mayOpen(open: number): boolean;
   opened(): void;
   closed(): void;
-  /** Lowers the connection limit to what the server accepts. */
-  noMoreThan(connections: number): void;
-  readonly isSlow: boolean;
-  /** There is no state to remember. */
-  readonly isAtRest: boolean;
 }
 
 export interface LimitPorts {

@@ -13,6 +13,7 @@ import type { Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import {
   DELIVERY_BYTES_MAX,
   type Delivery,
@@ -57,7 +58,9 @@ export async function readDelivery(
   const jsonBytes = buffered.readUInt32BE(0);
   if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('malformed delivery');
   await atLeast(4 + jsonBytes);
-  const parsed = deliverySchema.safeParse(jsonOf(buffered.subarray(4, 4 + jsonBytes)));
+  const parsed = deliverySchema.safeParse(
+    parseJsonOrNull(buffered.subarray(4, 4 + jsonBytes).toString('utf8')),
+  );
   if (!parsed.success) throw new DeliveryError('malformed delivery');
   return { delivery: parsed.data, rest: remainingChunks(buffered.subarray(4 + jsonBytes), pieces) };
 }
@@ -65,14 +68,6 @@ export async function readDelivery(
 async function* remainingChunks(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
   if (first.length > 0) yield first;
   for (let next = await pieces.next(); !next.done; next = await pieces.next()) yield next.value;
-}
-
-function jsonOf(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString('utf8'));
-  } catch {
-    return null;
-  }
 }
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.

@@ -6,6 +6,7 @@
  */
 import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObject, sign } from 'node:crypto';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { ConnectorPorts, IssuerResponse } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
@@ -105,11 +106,7 @@ export function toAcmeError({ why, askAtMs }: Problem): AcmeError {
 }
 
 export function jsonOf({ bytes }: HttpResponse): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8'));
-  } catch {
-    return null;
-  }
+  return parseJsonOrNull(Buffer.from(bytes).toString('utf8'));
 }
 
 type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<HttpResponse>;

@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import type { KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type RsaRequest } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { has } from './mechanisms.ts';
@@ -20,13 +20,6 @@ export interface Unwrapped {
   readonly key: Uint8Array;
   /** The module checked the padding, so its timing may leak the result. */
   readonly byModule: boolean;
-}
-
-interface RsaRequest {
-  readonly uri: string;
-  readonly transport: KeyTransport;
-  readonly ciphertext: Uint8Array;
-  readonly lengthBytes: number;
 }
 
 export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped {

@@ -16,10 +16,10 @@ import {
   randomBytesNeeded,
 } from '#domain/partners/pdf/password-form.ts';
 import { PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
-import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretPlace } from '#node/pki/keys/port.ts';
 import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';

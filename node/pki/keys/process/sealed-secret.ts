@@ -8,8 +8,9 @@
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { z } from 'zod';
+import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretPlace } from '#node/pki/keys/port.ts';
 
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;

@@ -6,7 +6,7 @@
 import type { ZodType } from 'zod';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import { type Log, stackFrames } from '#node/platform/runtime/log.ts';
 
 type Calls = Readonly<Record<string, (request: never) => Promise<unknown>>>;
 
@@ -35,10 +35,4 @@ export function serveKeys<Port extends { readonly [Method in keyof Port]: Calls[
     onFault: (error, method) =>
       log.error({ method, fault: (error as Error).name, at: stackFrames(error) }, 'fault'),
   });
-}
-
-/** The first lines of the stack without the message. */
-function stackFrames(error: unknown): string[] {
-  const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
-  return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
 }

@@ -8,9 +8,10 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
-import type { SealedSecret, SecretPlace } from '../port.ts';
+import type { SecretPlace } from '../port.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 

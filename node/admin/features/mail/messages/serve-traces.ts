@@ -1,4 +1,6 @@
 /** Serves other gateways' queries about local traces and waiting messages, which arrive through `peer`. */
+
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -14,7 +16,7 @@ export function serveTraces(
   return ipcServer(layout.traceSocket, {
     calls: {
       async answer({ question: query }: { question: string }): Promise<string> {
-        const request = traceQuerySchema.safeParse(parsed(query));
+        const request = traceQuerySchema.safeParse(parseJsonOrNull(query));
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
         return JSON.stringify(await local.answer(request.data));
       },
@@ -22,12 +24,4 @@ export function serveTraces(
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

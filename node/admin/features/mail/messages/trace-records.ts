@@ -115,17 +115,6 @@ const earlierHoldSchema = z.object({ atMs: z.number(), recipient: z.string(), wh
 export type EarlierHold = z.infer<typeof earlierHoldSchema>;
 
 /** Everything known about one message. Parts arrive in any order. */
-export interface MailParts {
-  readonly received: Received | null;
-  readonly decided: Decided | null;
-  readonly sent: readonly Sent[];
-  readonly acts?: readonly HeldActRecord[] | undefined;
-  readonly holds?: readonly EarlierHold[] | undefined;
-  readonly looks?: readonly AccessRecord[] | undefined;
-  readonly mailbox?: readonly MailboxRecord[] | undefined;
-}
-
-/** Validates MailParts received from another gateway. */
 export const mailPartsSchema = z.object({
   received: receivedSchema.nullable(),
   decided: decidedSchema.nullable(),
@@ -135,6 +124,7 @@ export const mailPartsSchema = z.object({
   looks: z.array(accessSchema).readonly().optional(),
   mailbox: z.array(mailboxSchema).readonly().optional(),
 });
+export type MailParts = Readonly<z.infer<typeof mailPartsSchema>>;
 
 export const NO_PARTS: MailParts = { received: null, decided: null, sent: [] };
 

@@ -15,12 +15,12 @@ import {
   keyRecordDecider,
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretPlace } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
 export interface Destination {

@@ -10,21 +10,18 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import type { JobEntry } from './imports-types.ts';
+import type { JobEntry, UnfinishedImport } from './imports-types.ts';
 
 const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
 const RETENTION_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
 
 const headSchema = z.object({ fileName: z.string(), startedAtMs: z.number() });
 
-export interface InterruptedImport {
+export interface InterruptedImport extends UnfinishedImport {
   /** SHA-256 of the file. */
   readonly file: string;
-  readonly fileName: string;
-  readonly startedAtMs: number;
-  /** Number of completed files in the archive. */
-  readonly files: number;
 }
 
 const entrySchema = z.object({
@@ -109,15 +106,7 @@ function namesIn(folder: string): string[] {
 
 function readJournal(path: string) {
   if (!existsSync(path)) return null;
-  const [first, ...rest] = readFileSync(path, 'utf8').split('\n').map(parsed);
+  const [first, ...rest] = readFileSync(path, 'utf8').split('\n').map(parseJsonOrNull);
   const head = headSchema.safeParse(first).data;
   return head ? { head, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) } : null;
-}
-
-function parsed(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return null;
-  }
 }

@@ -29,7 +29,7 @@ import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 
 /** An uploaded .eml file: its bytes as a mail client would send them, and the default envelope derived from its header. */
-interface ReadFile {
+interface RawMessage {
   readonly octets: Octets;
   /** Null for the null sender. */
   readonly sender: string | null;
@@ -42,7 +42,7 @@ const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 const UTF8_BOM = Buffer.from('efbbbf', 'hex');
 
 /** Returns an error text if the file is not usable. */
-export function readMessageFile(input: Uint8Array): ReadFile | string {
+export function readMessageFile(input: Uint8Array): RawMessage | string {
   // An editor may have added a BOM.
   const file = UTF8_BOM.equals(input.subarray(0, UTF8_BOM.length)) ? input.subarray(UTF8_BOM.length) : input;
   if (file.length === 0) return 'The file is empty.';
@@ -153,19 +153,13 @@ const ruleResult = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reaso
 const keyLookupSteps = (sources: readonly string[]): Reason[] =>
   sources.length === 0 ? [] : [reason('step.keyLookupFirst', { sources })];
 
-interface Arrived {
-  readonly octets: Octets;
-  readonly sender: string | null;
-  readonly recipients: readonly string[];
-}
-
-const composedInput = (mail: DryRunMail, hostname: string): Arrived => ({
+const composedInput = (mail: DryRunMail, hostname: string): RawMessage => ({
   octets: composeMessage(mail, hostname),
   sender: mail.sender === '' ? null : mail.sender,
   recipients: mail.recipients,
 });
 
-function fileInput({ bytes, sender, recipients }: DryRunFile): Arrived | string {
+function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | string {
   const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
   const wanted = recipients.length > 0 ? recipients : file.recipients;
@@ -175,7 +169,7 @@ function fileInput({ bytes, sender, recipients }: DryRunFile): Arrived | string 
 
 /** Prepends the header fields that `receive` adds. */
 function asSpooled(
-  { octets: bytes, sender, recipients }: Arrived,
+  { octets: bytes, sender, recipients }: RawMessage,
   { zone, listener, tls, device }: DryRunMail | DryRunFile,
   hostname: string,
   receivedAtMs: number,
