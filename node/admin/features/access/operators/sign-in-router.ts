@@ -62,7 +62,7 @@ export const signInRouter = router({
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorOf(ctx, input.reason))),
 
-  /** OpenID Connect Core 1.0 §2 limits a subject to 255 characters. */
+  /** OpenID Connect Core 1.0, section 2, limits a subject to 255 characters. */
   bind: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
     .mutation(forwardTo((services) => services.signIn.bind)),
