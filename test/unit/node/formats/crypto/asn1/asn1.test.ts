@@ -62,7 +62,7 @@ describe('the DER writer', () => {
     }
   });
 
-  it('measures 5 GB of content without holding it in memory', () => {
+  it('computes the length of a 5 GB value without holding it in memory', () => {
     assert.equal(headerOf(TAG.sequence, 5 * 2 ** 30).toString('hex'), '30850140000000');
   });
 
