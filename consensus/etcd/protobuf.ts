@@ -201,6 +201,6 @@ export class FieldReader {
       } else high |= BigInt(byte & 0x7f) << BigInt(7 * count);
       if (byte < 0x80) return count < 7 ? BigInt(low) : BigInt(low) | high;
     }
-    throw new ProtobufError('a number is longer than ten octets');
+    throw new ProtobufError('a number is longer than ten bytes');
   }
 }

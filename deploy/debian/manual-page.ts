@@ -68,7 +68,7 @@ sealgate \\- email encryption gateway
 .br
 .B sealgate \\-\\-version
 .SH DESCRIPTION
-Sealgate signs and encrypts mail that leaves a company, and decrypts and checks mail that comes in.
+Sealgate signs and encrypts an organisation's outgoing mail, and decrypts and verifies its incoming mail.
 The commands work on this machine's gateway; run them as root.
 Start and stop the gateway with
 .BR "systemctl start sealgate" " and " "systemctl stop sealgate" .

@@ -139,7 +139,7 @@ describe('a removed member', () => {
 async function renewed(): Promise<void> {
   const [, second] = cluster.gateways as [Gateway, Gateway];
   await cluster.settled(cluster.first, ({ progress }) =>
-    progress.some((step) => /^the authorities .* step \d of 3/.test(step)),
+    progress.some((step) => /^the cluster's CAs .* step \d of 3/.test(step)),
   );
   await second.stop('SIGKILL');
   await second.start();

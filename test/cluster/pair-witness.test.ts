@@ -154,7 +154,7 @@ describe('a pair of gateways', () => {
         first,
         ({ progress, writable }) =>
           writable &&
-          progress.some((text) => text.includes(`step ${step} of 3; waits for the witness: sealgate`)),
+          progress.some((text) => text.includes(`step ${step} of 3; waiting for the witness: sealgate`)),
       );
     for (const step of [1, 3]) {
       await waits(step);

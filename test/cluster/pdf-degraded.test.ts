@@ -118,7 +118,7 @@ describe('a gateway that cannot reach the log', () => {
     const alarms = await tells(({ line }) => line.waits.length > 0);
     const told = alarms.find(({ code }) => code === 'mails-waiting');
     assert.equal(told?.facts.count, 1);
-    assert.match(String(told?.facts.reason), /password of a PDF has to be made first/);
+    assert.match(String(told?.facts.reason), /password for a PDF cannot be generated/);
     assert.ok(!alarms.some(({ code }) => code === 'mails-held'), 'nobody has to decide');
     const [row] = await standby.admin.query<HeldRow[]>('queue.held');
     assert.deepEqual(row?.recipients, [FRESH]);
@@ -126,7 +126,7 @@ describe('a gateway that cannot reach the log', () => {
     const { out } = await succeeds(cli(standby.settingsFile, 'queue'));
     assert.match(
       out,
-      /1 message is waiting and will be retried automatically: the password of a PDF has to be made first/,
+      /1 message is waiting and will be retried automatically: the password for a PDF cannot be generated/,
     );
     const held = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
     assert.match(held.out, /fresh@partner\.example.*waits: no password can be generated/);

@@ -38,7 +38,7 @@ async function calledOff(asked: readonly string[]): Promise<void> {
   await first.start();
   await cluster.settled(first, ({ writable }) => !writable);
   const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
-  assert.match(none.error, /No new generation is being made here/);
+  assert.match(none.error, /No recovery is in progress on this gateway/);
   await succeeds(cli(first.settingsFile, ...asked));
   await cluster.settled(first, ({ reason }) => /tried again: A voter needs etcd/.test(reason));
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
@@ -83,7 +83,7 @@ describe('the survivor of a lost majority', () => {
     await cluster.settled(
       first,
       ({ writable, progress }) =>
-        writable && progress.some((step) => step.includes('authorities of the cluster are renewed')),
+        writable && progress.some((step) => step.includes("cluster's CAs are being renewed")),
     );
     console.log(`changes can be made ${Math.round(tookMs / 1000)} s after the command`);
     await addDomain(first, 'second-generation.example');

@@ -62,7 +62,16 @@ async function installCertificate(): Promise<void> {
       ...['-not_before', notBefore, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
       ...extensions.flatMap((one) => ['-addext', one]),
     ]);
-    await gatewayCommand('system', 'upload', 'web', certificate, key, '--other-name', '--reason', REASON);
+    await gatewayCommand(
+      'system',
+      'upload-certificate',
+      'web',
+      certificate,
+      key,
+      '--allow-name-mismatch',
+      '--reason',
+      REASON,
+    );
   } finally {
     rmSync(key, { force: true });
   }

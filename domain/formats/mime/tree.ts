@@ -126,7 +126,7 @@ class TreeReader {
     if (this.#open.length >= DEPTH_MAX) return `nested deeper than ${DEPTH_MAX}`;
     const start = this.#at;
     const lines = this.lines.readHeaderLines(start);
-    if (lines === null) return `header longer than ${HEADER_BYTES_MAX} octets`;
+    if (lines === null) return `header longer than ${HEADER_BYTES_MAX} bytes`;
     let header = parseHeader(this.lines.copy(start, lines.headerEnd), start);
     if (header === null) return 'too many header fields';
     let { bodyStart, textFollows } = lines;
@@ -136,7 +136,7 @@ class TreeReader {
       header = parseHeader(this.lines.copy(start, bodyStart), start)!;
     }
     this.#headersBytes += lines.headerEnd - start;
-    if (this.#headersBytes > HEADERS_BYTES_MAX) return 'headers too long in sum';
+    if (this.#headersBytes > HEADERS_BYTES_MAX) return 'total header size too large';
     const entity = draftOf(header, bodyStart, defaultType);
     if (textFollows) entity.defects.push('header-malformed');
     if (!lines.ended) entity.defects.push('header-not-ended');

@@ -81,8 +81,8 @@ export const newTnefBudget = (): TnefBudget => ({ rtfBytes: RTF_BYTES_MAX });
 
 /** Throws TnefError. */
 export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): OutlookMessage {
-  if (!isTnef(octets)) throw new TnefError('it is of another format than its name says');
-  if (depth > DEPTH_MAX) throw new TnefError('it has messages within messages, too deep');
+  if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
+  if (depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
   const from = new ByteCursor(octets.subarray(6));
   const files: FileDraft[] = [];
   const texts = new Map<number, Buffer>();

@@ -105,7 +105,7 @@ export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSet
 
 const leftUnchanged = (why: string): Unpacked => ({
   changes: [],
-  note: `winmail.dat stays as it is: ${why}`,
+  note: `winmail.dat was not unpacked: ${why}`,
 });
 
 interface Change {
@@ -121,7 +121,7 @@ interface Unpacked {
   readonly kept?: OutlookMessage;
 }
 
-const TOO_MANY = leftUnchanged(`the mail has more than ${FILES_MAX} of them`);
+const TOO_MANY = leftUnchanged(`the message has more than ${FILES_MAX} of them`);
 
 function rewritten(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
@@ -166,7 +166,8 @@ function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budge
   } catch (error) {
     // A name or address that cannot be written to a header also counts as a defect of the file.
     if (error instanceof TnefError) return leftUnchanged(error.message);
-    if (error instanceof HeaderFieldRefused) return leftUnchanged('it has names that no mail can carry');
+    if (error instanceof HeaderFieldRefused)
+      return leftUnchanged('it contains names that are not valid in a message');
     throw error;
   }
 }
@@ -177,11 +178,11 @@ function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): Outlook
   for (const piece of decodedBody(octets, file)) {
     sizeBytes += piece.length;
     if (sizeBytes > TNEF_OCTETS_MAX)
-      throw new TnefError(`it has more than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
+      throw new TnefError(`it is larger than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
     pieces.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
   }
   const whole = Buffer.concat(pieces);
-  if (!isTnef(whole)) throw new TnefError('it is of another format than its name says');
+  if (!isTnef(whole)) throw new TnefError('it is not in TNEF format');
   return readTnef(whole, budget);
 }
 
@@ -200,14 +201,14 @@ function planReplacement(
     const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
     const isAlone = parent === null || (parent === mail && others.length === 0);
     const change = isAlone ? wholeMail(mail, parts.sealed) : inPlace(parent, file, [parts.sealed], settings);
-    return { changes: [change], note: 'winmail.dat held a signed or encrypted mail' };
+    return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
   const isSame = text !== null && hasSameText(octets, text, message);
   const isPlain = text?.contentType.value === 'text/plain';
   const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, participants)]);
   const isKept = notRead.size > 0;
   const note = isKept
-    ? `winmail.dat was unpacked, and stays in the mail for ${[...notRead].join(', ')}`
+    ? `winmail.dat was unpacked, and is kept in the message because of ${[...notRead].join(', ')}`
     : 'winmail.dat was unpacked';
   const result = { note, ...(isKept && { kept: message }) };
   const changes: Change[] = [];

@@ -28,16 +28,16 @@ const HEAD = [
   '#Requires -Modules ExchangeOnlineManagement',
   '<#',
   '.SYNOPSIS',
-  'Connects Exchange Online with the mail gateway Sealgate.',
+  'Connects Exchange Online to the Sealgate mail gateway.',
   '.DESCRIPTION',
   'First: Connect-ExchangeOnline',
-  'Then:  run this script with -WhatIf to see what it would do, and without to do it.',
-  'Until you run it with -SwitchOn, only test mails take the new way. It can run again at any time.',
-  'This file holds secret words. Delete it when you are done; the gateway writes it again.',
+  'Then:  run this script with -WhatIf to preview the changes, and again without it to apply them.',
+  'Until you run it with -SwitchOn, only test messages are routed through the gateway. It is safe to run again.',
+  'This file contains secrets. Delete it when you are done; the gateway can generate it again.',
   '.PARAMETER SwitchOn',
-  'From now on all mail takes the way over the gateway. Only when the tests have passed.',
+  'Routes all mail through the gateway. Use it only after the tests have passed.',
   '.PARAMETER SwitchOff',
-  'All mail takes its old way again. What was made stays, disabled.',
+  'Restores the previous routing. The rules and connectors are kept.',
   '#>',
   "[CmdletBinding(SupportsShouldProcess = $true, ConfirmImpact = 'Medium')]",
   'param([switch]$SwitchOn, [switch]$SwitchOff)',
@@ -49,20 +49,23 @@ export function exchangeScript(setup: ExchangeSetup): string {
   const waiting = [...first, ...last, nobodyElse].filter(({ waits, wanted }) => waits && wanted);
   const unwanted = [...first, ...last, nobodyElse].filter(({ wanted }) => !wanted);
   const sections: readonly (readonly [string, readonly string[]])[] = [
-    ['Is this the right tenant?', [...checkTenant(setup), ...acceptedDomain(setup.certificateName)]],
-    ['The way to the gateway', setObject(toGateway)],
-    ['The way back', [...setObject(fromGateway), ...isEnabled]],
-    ['Results of the gateway that Exchange Online believes', trustSeals(fromGateway, setup.arcDomains)],
+    ['Check the tenant', [...checkTenant(setup), ...acceptedDomain(setup.certificateName)]],
+    ['Connector to the gateway', setObject(toGateway)],
+    ['Connector from the gateway', [...setObject(fromGateway), ...isEnabled]],
+    ['Trusted ARC sealers', trustSeals(fromGateway, setup.arcDomains)],
     ['No winmail.dat', setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway)],
-    ['Refuses mail that goes around the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
-    ['What was chosen before and is not now', unwanted.flatMap(removeObject)],
-    ['Rules before all others', first.filter(isWanted).flatMap((rule, place) => setObject(rule, place))],
+    ['Reject mail that bypasses the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
+    ['Remove options that are no longer selected', unwanted.flatMap(removeObject)],
     [
-      'Rules behind all others',
+      'Rules that run before all others',
+      first.filter(isWanted).flatMap((rule, place) => setObject(rule, place)),
+    ],
+    [
+      'Rules that run after all others',
       [...lastPriority, ...last.filter(isWanted).flatMap((rule) => setObject(rule, 'end'))],
     ],
-    ['Rules of yours that end the processing before', rulesThatStop(setup)],
-    ['On and off', switchCommands(waiting)],
+    ['Warn about existing rules that stop rule processing', rulesThatStop(setup)],
+    ['Switch on or off', switchCommands(waiting)],
   ];
   const body = sections.flatMap(([title, lines]) => (lines.length > 0 ? ['', `# ${title}`, ...lines] : []));
   return [...HEAD, ...body, '', ...closingMessages(setup), ''].join('\r\n');
@@ -81,7 +84,7 @@ const acceptedDomain = (name: string): string[] => [
 const isEnabled = [
   '$back = @(Get-InboundConnector -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name -and $_.Enabled })',
   ...block('if ($back.Count -eq 0 -and -not $WhatIfPreference)', [
-    "Write-Warning ('The connector ' + $name + ' is disabled. Ask Microsoft Support to enable it: the page of the gateway has a text for the request.')",
+    "Write-Warning ('The connector ' + $name + ' is disabled. Ask Microsoft Support to enable it: the admin UI of the gateway has a template for the request.')",
   ]),
 ];
 
@@ -92,7 +95,7 @@ const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
   `$ours = ${powerShellValue(`Sealgate ${name}: `)}`,
   "$stopping = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.State -eq 'Enabled' -and $_.StopRuleProcessing -and -not $_.Name.StartsWith($ours) })",
   ...block('foreach ($rule in $stopping)', [
-    "Write-Warning ('Mail to which the rule ' + $rule.Name + ' applies does not reach the gateway, since this rule ends the processing.')",
+    "Write-Warning ('Mail that matches the rule ' + $rule.Name + ' does not reach the gateway, because that rule stops rule processing.')",
   ]),
 ];
 
@@ -101,7 +104,7 @@ function switchCommands(waiting: readonly ExchangeObject[]): string[] {
     ...block('if ($SwitchOn -and $SwitchOff)', ["throw 'Either -SwitchOn or -SwitchOff'"]),
     ...block('if ($SwitchOn)', [
       ...block('if ($back.Count -eq 0)', [
-        "throw 'Not switched on: the connector for the way back is disabled, so that mail would be lost on its way.'",
+        "throw 'Not switched on: the connector from the gateway is disabled, so mail would be lost.'",
       ]),
       ...waiting.flatMap((item) => switchObject(item, true)),
     ]),
@@ -114,11 +117,13 @@ function switchCommands(waiting: readonly ExchangeObject[]): string[] {
 
 const closingMessages = (setup: ExchangeSetup): string[] =>
   block('if (-not $WhatIfPreference)', [
-    ...block('if ($SwitchOn)', ["Write-Output 'Switched on. Changed rules can take 30 minutes to count.'"]),
+    ...block('if ($SwitchOn)', [
+      "Write-Output 'Switched on. Rule changes can take up to 30 minutes to take effect.'",
+    ]),
     ...block('elseif ($SwitchOff)', [
-      "Write-Output 'Switched off. Changed rules can take 30 minutes to count.'",
+      "Write-Output 'Switched off. Rule changes can take up to 30 minutes to take effect.'",
     ]),
     ...block('else', [
-      `Write-Output 'Done. In up to 30 minutes, mail with the word ${testWord(setup)} in its subject takes the new way.'`,
+      `Write-Output 'Done. Within 30 minutes, mail with ${testWord(setup)} in its subject is routed through the gateway.'`,
     ]),
   ]);

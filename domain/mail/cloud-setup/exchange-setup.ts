@@ -151,24 +151,24 @@ export function rulesOf(setup: ExchangeSetup): Rules {
   const throughCloud = { wanted: mx === 'cloud' };
   return {
     first: [
-      rule('returned out', 'Mail that the gateway has signed or encrypted leaves as it is.', {
+      rule('returned out', 'Sends mail that the gateway has signed or encrypted without further changes.', {
         ...returned('outgoing'),
         RemoveHeader: MARKS.outgoing,
         StopRuleProcessing: true,
       }),
-      rule('test in', 'Brings incoming test mails to the gateway.', { ...into, ...tested }, throughCloud),
-      rule('in', 'Brings incoming mail to the gateway.', into, { ...waits, ...throughCloud }),
-      rule('returned in', 'Takes the marks of the gateway out of mail for your mailboxes.', {
+      rule('test in', 'Routes incoming test messages to the gateway.', { ...into, ...tested }, throughCloud),
+      rule('in', 'Routes incoming mail to the gateway.', into, { ...waits, ...throughCloud }),
+      rule('returned in', 'Removes the marker header of the gateway from mail for your mailboxes.', {
         ...returned('incoming'),
         RemoveHeader: MARKS.incoming,
       }),
     ],
     last: [
-      rule('test out', 'Brings outgoing test mails to the gateway.', { ...out, ...tested }),
+      rule('test out', 'Routes outgoing test messages to the gateway.', { ...out, ...tested }),
       // A rule can exclude only one message type, so meetings get a separate rule that stops processing.
       rule(
         'meetings',
-        'Invitations and answers to them leave without the gateway.',
+        'Meeting requests and responses bypass the gateway.',
         {
           ...fromInside,
           MessageTypeMatches: 'Calendaring',
@@ -177,7 +177,7 @@ export function rulesOf(setup: ExchangeSetup): Rules {
         },
         { ...waits, wanted: choices.meetingsPass },
       ),
-      rule('out', 'Brings outgoing mail to the gateway.', out, waits),
+      rule('out', 'Routes outgoing mail to the gateway.', out, waits),
     ],
   };
 }
@@ -195,10 +195,10 @@ export function supportRequest(setup: ExchangeSetup): string {
 Our tenant: ${setup.tenantId}
 The connector: ${fromGateway.name}
 
-We run an e-mail encryption gateway as an add-on service for Exchange Online, as described in "Integrate Microsoft 365 or Office 365 with an email add-on service". Mail that our people write is sent to the gateway by a mail flow rule, signed and encrypted there, and given back to Exchange Online. For this we need the inbound connector. It was created in a disabled state.
+We run an email encryption gateway as an add-on service for Exchange Online, as described in "Integrate Microsoft 365 or Office 365 with an email add-on service". A mail flow rule routes our users' mail to the gateway, which signs and encrypts it and returns it to Exchange Online. This requires the inbound connector, which was created in a disabled state.
 
-- The gateway proves itself by a TLS certificate of a public authority for the name ${setup.certificateName}. This name is an accepted domain of our tenant, and no other tenant uses it. SenderIPAddresses is empty.
-- The gateway relays only mail of our own people. It sends no bulk mail.
+- The gateway authenticates with a TLS certificate from a public CA for the name ${setup.certificateName}. This name is an accepted domain of our tenant, and no other tenant uses it. SenderIPAddresses is empty.
+- The gateway relays only our own users' mail. It sends no bulk mail.
 - Our mail domains: ${setup.domains.join(', ')}
 
 Please enable the connector, or tell us what is missing.

@@ -39,7 +39,7 @@ const SECTIONS: readonly Section[] = [
 ];
 
 const LINE_CHARS = 110;
-const HEAD = `# For: sealgate apply -f FILE
+const HEAD = `# For: sealgate apply FILE
 # Passwords of servers and certificates of time-stamp authorities are not included. Another gateway needs them as passwordFile and trustedFile.
 `;
 

@@ -251,7 +251,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
     },
     apply: {
       summary: 'Declarative configuration',
-      example: 'apply -f gateway.yaml --dry-run',
+      example: 'apply gateway.yaml --dry-run',
       load: () => import('./commands/apply.ts'),
     },
     demo: {

@@ -26,26 +26,26 @@ export class ClusterError extends Error {
 
 /** Operator messages for the cluster decider's refusal codes. */
 const REFUSAL_MESSAGES: Readonly<Record<string, string>> = {
-  'already-formed': 'This gateway is a member of a cluster already.',
+  'already-formed': 'This gateway is already a member of a cluster.',
   'not-formed': 'This gateway is not a member of a cluster: sealgate cluster init, or join.',
   'name-taken':
     'Another member has this name. Set another `node` in sealgate.yaml, or remove the old member first.',
   'unknown-member': 'There is no such member: sealgate cluster status',
-  'removed-member': 'This gateway was removed from the cluster. Make a new token and join again.',
+  'removed-member': 'This gateway was removed from the cluster. Create a new token and join again.',
   'two-voters':
-    'With two voting members, no changes could be made as soon as one of them fails. Let a second gateway join without a vote first (role auto), then a third one or a witness.',
+    'With two voting members, the failure of either would block all changes. First add a second gateway without a vote (role auto), then a third gateway or a witness.',
   'even-voters':
-    'An even number of voting members is no safer than one less. Let a gateway join without a vote first (role gateway). Then two more can vote.',
+    'An even number of voting members is no safer than one fewer. First add a gateway without a vote (role gateway); two more members can then become voters together.',
   'too-many-voters':
-    'Five members vote already. More would only make changes slower. Let it join with role gateway.',
-  'no-standby-needed': 'A standby is only for a cluster of two gateways. Let it join with role gateway.',
+    'The cluster already has five voting members, and more would only slow down changes. Join with role gateway.',
+  'no-standby-needed': 'Only a cluster of two gateways has a standby. Join with role gateway.',
   'three-to-two':
-    'Two voting members would be left. Either replace it by another gateway (sealgate cluster replace), or remove it with --to-pair: then one gateway votes and the other one is its standby. Remove a witness before that.',
+    'Two voting members would be left. Either replace this member (sealgate cluster replace), or remove it with --allow-pair, after which one gateway votes and the other is its standby. In that case, remove any witness first.',
   'only-voter':
-    'This is the only gateway that votes: without it no changes could be made. Let a third gateway in first (sealgate cluster token). Then three vote, and this one can go with --to-pair. Without a third machine: stop it for good, and type on a gateway that stays: sealgate cluster recover',
+    'This is the only gateway that votes: without it no changes could be made. First add a third gateway (sealgate cluster token), so that three vote, then remove this one with --allow-pair. If you have no third machine, stop this gateway permanently and run on the remaining one: sealgate cluster recover',
   'external-engine':
-    'This cluster uses an external etcd, so no gateway votes. Let it join with role auto or gateway.',
-  'last-gateway': 'The cluster cannot go on without this gateway.',
+    'This cluster uses an external etcd, so no gateway votes. Join with role auto or gateway.',
+  'last-gateway': 'The cluster cannot continue without this gateway.',
   'has-no-mail': 'A witness has no mail to hand over. To remove it: sealgate cluster remove',
   'another-departure':
     'Another gateway is handing its messages over to the others. Wait until it has left (sealgate cluster), or cancel that first.',

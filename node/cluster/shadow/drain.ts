@@ -38,7 +38,8 @@ const FIRST_ATTEMPT_MS = 5000;
 const SUCCESSORS_WAIT_MS = 30_000; // How long to wait for the takeover of a removed holder.
 const BATCH_SIZE = 500; // Messages per request. The holder moves each file and syncs several times.
 /** At this run level, a message that `protect` or `send` has started stays where it is and cannot be handed over. */
-const STOPPED = 'its run level is "stopped": set it to "draining", under System or by sealgate system level';
+const STOPPED =
+  'its run level is "stopped": set it to "draining", under System or with sealgate system run-level';
 
 const handoverSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
 type Handover = Omit<z.infer<typeof handoverSchema>, 'v'>;
@@ -186,10 +187,10 @@ export class Drain {
     if (stuck > 0 && !this.#ports.copiesOff()) return cannotBeCopied(stuck);
     if (uncopied === 0) return '';
     if (this.#ports.copiesOff())
-      return `${uncopied} mails have no copy, since spool.shadow is off: they leave by themselves`;
+      return `${uncopied} messages have no copy because spool.shadow is off: this gateway has to deliver them`;
     return this.#ports.canCopy()
-      ? `${uncopied} mails get a copy on another gateway first`
-      : `no other gateway takes ${uncopied} mails`;
+      ? `${uncopied} messages have to be copied to another gateway first`
+      : `no other gateway can accept ${uncopied} messages`;
   }
 
   /** Deferred entries are put on hold immediately, since their retry may be hours away. New ones get time for a first attempt. */
@@ -224,7 +225,7 @@ export class Drain {
   }
 
   #waitFor(holder: string): void {
-    this.#waitsFor = `${this.#ports.nameOf(holder)} has copies of mails and does not answer`;
+    this.#waitsFor = `${this.#ports.nameOf(holder)} holds message copies and is not responding`;
   }
 
   /** The removed holder may have taken the messages and passed them on. Returns null to retry. */

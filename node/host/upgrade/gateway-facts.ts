@@ -51,11 +51,11 @@ export function upgradeOrder({ members }: Survey, version: string): SurveyedMemb
 /** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
 export function obstaclesIn({ members, busy }: Survey): string[] {
   const found = members.map(({ name, role, alive, facts }) => {
-    if (role === 'witness') return alive === false ? `the witness ${name} does not answer` : '';
+    if (role === 'witness') return alive === false ? `the witness ${name} is not responding` : '';
     if (facts === null)
-      return `${name} does not answer${alive ? ', or its version is too old to be upgraded from here' : ''}`;
+      return `${name} is not responding${alive ? ', or its version is too old to be upgraded from here' : ''}`;
     if (facts.isInstalling) return `${name} is installing a version`;
-    return facts.unwell === '' ? '' : `${name} is not well: ${facts.unwell}`;
+    return facts.unwell === '' ? '' : `${name} is unhealthy: ${facts.unwell}`;
   });
   return [busy, ...found].filter((sentence) => sentence !== '');
 }
@@ -66,7 +66,7 @@ export function lacksVersion({ name, facts }: SurveyedMember, version: string): 
   if (facts.offers === null)
     return isOlder(version, facts.version) ? `${name} runs ${facts.version}, which is newer` : '';
   if (facts.offers.includes(version)) return '';
-  return `${version} is not on offer on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
+  return `${version} is not available on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
 }
 
 /**

@@ -62,5 +62,5 @@ export class UpgradeJob {
 
 async function watchPeer(node: string, { answers, name }: JobPorts): Promise<StepOutcome> {
   if ((await answers(node)) !== false) return { kind: 'goes-on', why: '' };
-  return { kind: 'waits', why: `it does not answer ${name}` };
+  return { kind: 'waits', why: `it is not responding to ${name}` };
 }

@@ -56,7 +56,7 @@ export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<
 async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const survey = await ports.survey();
   const own = survey.members.find(({ node }) => node === ports.node);
-  if (!own?.facts) return { kind: 'fault', why: 'it is no member of the cluster any more' };
+  if (!own?.facts) return { kind: 'fault', why: 'it is no longer a member of the cluster' };
   const obstacles = obstaclesIn(survey);
   if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
   const lack = lacksVersion(own, version);

@@ -65,7 +65,7 @@ function metaOf(fingerprint: string, atMs: number): CommandMeta {
   return {
     requestId: `first-start|partner|${fingerprint}`,
     actor: 'system',
-    reason: 'demonstration partner of the try-out',
+    reason: 'sample recipient for demo mode',
     atMs,
   };
 }

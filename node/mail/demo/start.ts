@@ -7,6 +7,7 @@
  * IPC: `list()` → StoredMessage[] (newest first), `get({ id })` → { raw }, `open({ id, known })` → PartnerReading,
  * `answer({ id, known })` → { raw, from, to } (not sent yet), `clear()`. Errors: `no-such-mail`, `not-answerable`.
  */
+
 import { once } from 'node:events';
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 'smtp-server';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -26,7 +27,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const messages = createMessageStore();
   const sink = new SMTPServer({
     name: 'mailbox.localhost',
-    banner: 'try-out mailbox',
+    banner: 'demo mailbox',
     disabledCommands: ['AUTH', 'STARTTLS'], // The built-in TLS key is public, and loopback needs none.
     disableReverseLookup: true,
     size: SIZE_BYTES_MAX,
@@ -52,7 +53,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     calls: createCalls(messages, layout, partner),
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
-  log.info({ port: settings.mailboxPort }, 'try-out mailbox');
+  log.info({ port: settings.mailboxPort }, 'demo mailbox listening');
   return {
     async stop() {
       await new Promise<void>((resolve) => sink.close(() => resolve()));
@@ -65,7 +66,7 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
   const find = (id: string): { mail: StoredMessage; raw: Buffer } => {
     const mail = messages.list().find((item) => item.id === id);
     const raw = messages.raw(id);
-    if (!mail || raw === null) throw Object.assign(new Error(`no mail ${id}`), { code: 'no-such-mail' });
+    if (!mail || raw === null) throw Object.assign(new Error(`no message ${id}`), { code: 'no-such-mail' });
     return { mail, raw };
   };
   const toRead = ({ id, known }: MessageRequest): MailToRead => {

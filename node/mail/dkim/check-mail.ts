@@ -56,7 +56,7 @@ export async function checkMail(
     };
     const parts = [
       ...(dkim.results ?? []).map(({ info }) => info),
-      ...(isRelayed ? ['spf=none (taken from a server of the own network)'] : [spf?.info]),
+      ...(isRelayed ? ['spf=none (received from an internal server)'] : [spf?.info]),
       ...(isRelayed && dmarcResult === 'fail'
         ? ['dmarc=none (SPF is not known)']
         : [dmarc ? dmarc.info : undefined]),

@@ -69,7 +69,7 @@ export const REPLIES = {
   relayDenied: reply(550, '5.7.1', 'Recipient is not handled here'),
   tooBig: reply(552, '5.3.4', 'Message too big'),
   bareLineEnds: reply(550, '5.6.0', 'Message lines must end with CR LF'),
-  headerTooLong: reply(550, '5.6.0', `Header longer than ${HEADER_BYTES_MAX} octets`),
+  headerTooLong: reply(550, '5.6.0', `Header longer than ${HEADER_BYTES_MAX} bytes`),
   tooManyFields: reply(550, '5.6.0', `More than ${HEADER_FIELDS_MAX} header fields`),
   loop: reply(554, '5.4.6', 'Routing loop detected'),
 } as const satisfies Record<string, Reply>;

@@ -20,7 +20,7 @@ import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts
 import type { Settlement } from './settlement.ts';
 
 const HELD_BYTES_MAX = 32 * 1024 * 1024; // The memory budget for waiting messages. Beyond it, they are read again when their turn comes.
-export const DAMAGED = 'queued mail is damaged';
+export const DAMAGED = 'the queued message is damaged';
 /** Another gateway delivers the message. */
 const TAKEN_OVER = { act: 'delete', by: 'cluster' } as const;
 

@@ -208,7 +208,7 @@ export async function openSealedFile<H>(
 function mailOctets(reader: ChunkReader, base: number): Octets {
   const sizeBytes = reader.plainBytes - base;
   const checkRange = (start: number, end: number): void => {
-    if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`octets [${start}, ${end})`);
+    if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`bytes [${start}, ${end})`);
   };
   return {
     sizeBytes,

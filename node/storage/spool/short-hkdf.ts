@@ -18,7 +18,7 @@ const scratch = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
 function hashWithPad(key: string, pad: number, text: string): string {
-  if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} octets for a short HKDF`);
+  if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} bytes for a short HKDF`);
   for (let at = 0; at < BLOCK_BYTES; at++) scratch[at] = (at < key.length ? key.charCodeAt(at) : 0) ^ pad;
   for (let at = 0; at < text.length; at++) scratch[BLOCK_BYTES + at] = text.charCodeAt(at);
   return sha256(scratch.subarray(0, BLOCK_BYTES + text.length));

@@ -173,7 +173,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     await says(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
     assert.match(
       await upgrade(0, '0.1.3 --reason early'),
-      /cannot start: .*0\.1\.3 is not on offer on gateway-3/,
+      /cannot start: .*0\.1\.3 is not available on gateway-3/,
     );
     offer(file, 'srv/apt', machines.slice(2));
     const source = join(machines[2]!.folder, 'srv/apt');
@@ -233,7 +233,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
       const said = await upgrade(1, '0.1.6 --minutes 1 --reason "does not start"');
       assert.match(
         said,
-        /has stopped at gateway-1, step install: it does not answer gateway-[23], after 1 min/,
+        /has stopped at gateway-1, step install: it is not responding to gateway-[23], after 1 min/,
       );
     });
     assert.deepEqual(installed(), ['0.1.6', '0.1.5', '0.1.5']);

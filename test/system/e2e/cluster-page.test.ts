@@ -171,7 +171,7 @@ describe('the page of a cluster', () => {
   it('says why a gateway did not leave, and lets one stay that has not left yet', async () => {
     const cluster = degraded['gateway-gone'];
     const departure = { node: 'gw-3-0000000a', name: 'gw-3', aim: 'out', reason: 'old', sinceMs: 0 } as const;
-    const givenUp = '2 mails are left, and nothing has moved for a minute';
+    const givenUp = '2 messages are left, and nothing has moved for a minute';
     web.state.drain = { ...web.state.drain, left: 2 };
     web.state.cluster = { ...cluster, departure: { ...departure, givenUp } };
     await page.goto(`${web.url}/cluster`);

@@ -94,7 +94,7 @@ describe('a replacement on the page of a cluster', () => {
     await dialog().getByText('5 messages remaining').waitFor();
     await stage.check('replace-drain', NARROW);
     const { cluster, drain } = web.state;
-    const givenUp = '5 mails are left, and nothing has moved for a minute';
+    const givenUp = '5 messages are left, and nothing has moved for a minute';
     web.state.cluster = { ...cluster, departure: { ...cluster.departure!, givenUp } };
     await dialog().getByText(givenUp).waitFor();
     await stage.check('replace-given-up', NARROW);
@@ -144,7 +144,7 @@ describe('a replacement on the page of a cluster', () => {
   });
 
   it('calls off a new generation while that is possible', async () => {
-    const making = 'a new generation is being made';
+    const making = 'a new generation is being created';
     web.state.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Cancel recovery' }).click();

@@ -30,7 +30,7 @@ describe('an upgrade on the page of a cluster', () => {
     await stage.check('upgrade-plan', NARROW);
     await page.getByRole('textbox', { name: 'New version' }).fill('0.3.0');
     await page.getByLabel('Reason').fill('too new');
-    await shows('0.3.0 is not on offer on gw-2');
+    await shows('0.3.0 is not available on gw-2');
     assert.ok(await page.getByRole('button', { name: 'Start upgrade' }).isDisabled());
     await page.getByRole('textbox', { name: 'New version' }).fill('0.2.0');
     await stage.confirm('Start upgrade');
@@ -40,7 +40,7 @@ describe('an upgrade on the page of a cluster', () => {
     becomes({
       state: 'stopped',
       step: 'drain',
-      detail: '3 mails are left, and nothing has moved for a minute',
+      detail: '3 messages are left, and nothing has moved for a minute',
     });
     await shows('stopped on gw-1 at step “Draining”');
     await stage.check('upgrade-stopped', NARROW);

@@ -98,7 +98,7 @@ describe('the answer to a signed mail', () => {
     assert.equal(row?.origin, 'mail');
     assert.match(trusted.decrypted('bob', (await answerTo(bob)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
-    assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed mail \S+, Message-ID <first@/);
+    assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
   });
 
   it('goes to the certificate for encryption of somebody who signs with another one', async () => {
@@ -127,7 +127,7 @@ describe('the answer to a signed mail', () => {
     const [row] = await kept(paul);
     assert.match(trusted.decrypted('paul', (await answerTo(paul)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
-    assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the mail \S+, Message-ID <p@x>/);
+    assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
   });
 
   it('takes nothing from a signature that is not valid, not of the sender, or of an unknown CA', async () => {

@@ -248,6 +248,6 @@ describe('a mail that no rule is for', () => {
     const returned = await stage.gateway.arrival(alice, (m) => m.text.includes('norule@example.org'));
     assert.match(returned.text, /^Status: 5\.7\.1/m);
     assert.ok(!shownText(returned).includes('without a rule'));
-    assert.doesNotMatch(shownText(returned), /no-rule|rule book/i);
+    assert.doesNotMatch(shownText(returned), /no-rule|rule (book|set)/i);
   });
 });

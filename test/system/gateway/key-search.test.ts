@@ -185,7 +185,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     const detail = await gateway.admin.query<{ history: { reason: string }[] }>('certificates.get', {
       id: rows[0]?.id,
     });
-    assert.match(detail.history.at(-1)?.reason ?? '', /^found at Partner directory for the mail /);
+    assert.match(detail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
   });
 
   it('is encrypted with the OpenPGP key of a server that the operator believes', async () => {

@@ -85,7 +85,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     const notice = await stage.noticeAbout(id);
     assert.match(textOf(notice), /has been asked to choose a password/);
     const [row] = await held();
-    assert.match(row?.reason ?? '', /waits: the partner was asked/);
+    assert.match(row?.reason ?? '', /waits: the recipient was asked/);
     for (const name of readdirSync(gateway.layout.spoolHold)) {
       const file = readFileSync(join(gateway.layout.spoolHold, name), 'latin1');
       assert.ok(!/Waiting secret|waiting text/.test(file), name);

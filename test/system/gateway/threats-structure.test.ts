@@ -46,7 +46,7 @@ describe('texts to others', () => {
     assert.match(report.text, /nobody@nokey\.example/);
     const shown = shownText(report);
     assert.doesNotMatch(shown, /very secret plans/);
-    assert.doesNotMatch(shown, /certificate|rule book|Outgoing|127\.0\.0\.1|\/data\/|node:|at .*\.ts:/);
+    assert.doesNotMatch(shown, /certificate|rule (book|set)|Outgoing|127\.0\.0\.1|\/data\/|node:|at .*\.ts:/);
     assert.deepEqual(
       stage.gateway.delivered.filter((m) => m.recipients.includes('nobody@nokey.example')),
       [],

@@ -71,10 +71,10 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
   'not-tested': [
     'not-allowed',
-    'A test bounce must be delivered first. Run sealgate cloud bounce, or the test in the admin UI.',
+    'A test bounce must be delivered first. Run sealgate cloud test-bounce, or the test in the admin UI.',
   ],
   'in-use': ['not-allowed', 'Mail is currently returned through this route. Turn that off first.'],
-  'old-word-counts': ['not-allowed', 'The previous secret word is still valid. Remove it first.'],
+  'old-word-counts': ['not-allowed', 'The previous secret is still valid. Remove it first.'],
   'no-certificate': ['not-allowed', 'First set the certificate that the gateway presents to this tenant.'],
   'nobody-to-do': ['not-allowed', 'No user in this scope has a certificate to replace.'],
   'one-is-under-way': ['conflict', 'A reissue is already in progress. Finish or cancel it first.'],

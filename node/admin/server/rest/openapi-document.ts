@@ -22,9 +22,9 @@ export interface AnswerSchemas {
 }
 
 const ABOUT =
-  'The procedures of the admin page, for machines. Times are milliseconds since 1970; positions in the log are decimal strings. ' +
-  'The gateway checks more than a schema can say, and trims text first. Answers may gain fields, and their enums values. ' +
-  'Patterns are those of ECMAScript with the flag u.';
+  'The Sealgate admin API. Times are milliseconds since the Unix epoch; event log positions are decimal strings. ' +
+  'The gateway trims strings and applies checks that the schemas cannot express. Responses may gain new fields and enum values. ' +
+  'Patterns are ECMAScript regular expressions with the u flag.';
 
 export function openApiDocument(procedures: readonly Procedure[], generated: AnswerSchemas): object {
   const schemas: Record<string, Schema> = { ...generated.components };
@@ -54,16 +54,24 @@ export function openApiDocument(procedures: readonly Procedure[], generated: Ans
     components: {
       schemas,
       securitySchemes: {
-        token: { type: 'http', scheme: 'bearer', description: 'From: sealgate tokens make' },
+        token: {
+          type: 'http',
+          scheme: 'bearer',
+          description: 'An API token. Create one with: sealgate tokens create',
+        },
       },
       responses: {
-        Problem: { description: 'What went wrong, and what to do (RFC 9457).', content: problem },
+        Problem: {
+          description: 'The error and its remedy, as problem details (RFC 9457).',
+          content: problem,
+        },
       },
       parameters: {
         IdempotencyKey: {
           name: 'Idempotency-Key',
           in: 'header',
-          description: 'The same key and input is done once, on whichever gateway. Another input is refused.',
+          description:
+            'Requests with the same key and input run only once across all gateways. Reusing a key with different input is an error.',
           schema: { type: 'string', pattern: IDEMPOTENCY_KEY.source },
         },
       },
@@ -77,7 +85,7 @@ function operation(
   named: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
   const { name, changes, input } = procedure;
-  assert(response, `the answer of ${name} is not described`);
+  assert(response, `the response of ${name} has no schema`);
   const [topic, ...steps] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
   const access = rolesOf(procedure);
@@ -88,7 +96,7 @@ function operation(
     operationId,
     tags: [topic],
     summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`,
-    description: `${changes ? 'A change.' : 'Changes nothing.'} Scopes: ${scopesFor(procedure).join(', ')}. Roles of the maker: ${roles}.`,
+    description: `${changes ? 'Makes changes.' : 'Read-only.'} Scopes: ${scopesFor(procedure).join(', ')}. Roles of the token's creator: ${roles}.`,
     ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
     ...(input && {
       requestBody: {
@@ -98,7 +106,7 @@ function operation(
     }),
     responses: {
       200: {
-        description: 'Done.',
+        description: 'Success.',
         content: json(response.type === 'null' ? response : named(`${operationId}Answer`, response)),
       },
       '4XX': problem,

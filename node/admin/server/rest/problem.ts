@@ -42,9 +42,9 @@ const CHANGE_REQUEST = 'Repeating the request will not help. Correct the problem
 export const problemSchema = z.object({
   title: z.string(),
   status: z.number().int(),
-  code: z.string().describe('A word for programs that does not change.'),
-  detail: z.string().describe('What happened.'),
-  remedy: z.string().describe('What to do.'),
+  code: z.string().describe('A stable, machine-readable error code.'),
+  detail: z.string().describe('A description of the error.'),
+  remedy: z.string().describe('How to resolve the error.'),
   errors: z
     .array(z.object({ pointer: z.string().describe('JSON Pointer into the input.'), detail: z.string() }))
     .optional(),

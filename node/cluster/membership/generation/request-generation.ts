@@ -25,7 +25,7 @@ export async function requestGeneration(
   { dead: named, cancel }: RecoverRequest,
   { actor, reason }: CommandMeta,
 ): Promise<void> {
-  if (cancel) throw new ClusterError('refused', 'No new generation is being made here.');
+  if (cancel) throw new ClusterError('refused', 'No recovery is in progress on this gateway.');
   const { quorum, members, self } = await cluster.view();
   if (quorum) {
     throw new ClusterError(
@@ -38,13 +38,13 @@ export async function requestGeneration(
   if (named.length === 0 && hasOthers && current().engine === 'own') {
     throw new ClusterError(
       'refused',
-      'Name the members that are off: without a death there is a majority to wait for.',
+      'Name the members that are permanently lost. If there are none, wait for the majority to return.',
     );
   }
   const dead = named.map((request) => {
     const member = members.find(({ node, name }) => node === request || name === request);
     if (!member) throw refusedBecause('unknown-member');
-    if (member.node === self) throw new ClusterError('refused', 'This gateway cannot be dead.');
+    if (member.node === self) throw new ClusterError('refused', 'This gateway cannot declare itself dead.');
     return member;
   });
   const gateways = dead.filter(({ role }) => role !== 'witness');
@@ -53,7 +53,7 @@ export async function requestGeneration(
   if (alive) {
     throw new ClusterError(
       'refused',
-      `${alive.name} answers: it is not off. Two histories would begin. Switch it off first.`,
+      `${alive.name} is still responding, so recovery would split the cluster. Shut it down first.`,
     );
   }
   const file = current();

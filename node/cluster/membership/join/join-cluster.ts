@@ -143,7 +143,7 @@ function assertCanJoin(layout: Layout): void {
   if (!member)
     refuseSealedMail(
       layout,
-      'Start it until they are (sealgate status, sealgate queue held), stop it, then join.',
+      'Start the gateway and wait until they are delivered (sealgate status, sealgate quarantine list), then stop it and join.',
     );
 }
 

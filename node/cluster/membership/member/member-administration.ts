@@ -34,12 +34,12 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
   const { quorum, gateways, reconciler } = ports;
   return {
     async form() {
-      throw new ClusterError('already-member', 'This gateway is a member of a cluster already.');
+      throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
     },
     async token(role, { actor, reason, atMs }) {
       const { cluster } = gateways;
       if (cluster.status !== 'formed')
-        throw new ClusterError('not-member', 'The log of the cluster is not here yet.');
+        throw new ClusterError('not-member', "This gateway has not received the cluster's event log yet.");
       // Refuse a second voter before a machine is set up for it. A witness may get its token before the second gateway
       // joins.
       if (role === 'voter' && rolesAfterAdmission(cluster.members, role) === 'two-voters')

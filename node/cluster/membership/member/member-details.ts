@@ -147,19 +147,19 @@ function renewalOf(cluster: Cluster, { members }: Pick<ClusterView, 'members'>):
   const { renewal, authoritiesAreKnown } = cluster;
   if (renewal === null)
     return authoritiesAreKnown
-      ? ['the authorities of the cluster are renewed: a removed gateway knows their keys']
+      ? ["the cluster's CAs are being renewed: a removed gateway knows their keys"]
       : [];
   const silent = (node: string): boolean => members.some((member) => member.node === node && !member.alive);
   const pending = pendingMembers({ renewal, members: cluster.members });
   const names = pending.gateways.map(({ node, name }) =>
-    silent(node) ? `${name}, which does not answer` : name,
+    silent(node) ? `${name}, which is not responding` : name,
   );
   const [witness] = pending.witnesses;
   const who =
     names.length > 0 || !witness
-      ? `waits for ${names.join('; ')}`
-      : `waits for the witness: sealgate cluster token --role witness here, then sealgate witness join on ${witness.name}`;
+      ? `waiting for ${names.join('; ')}`
+      : `waiting for the witness: sealgate cluster token --role witness here, then sealgate witness join on ${witness.name}`;
   return [
-    `the authorities of the cluster are renewed, step ${RENEWAL_STEPS.indexOf(renewal.step) + 1} of ${RENEWAL_STEPS.length}; ${who}`,
+    `the cluster's CAs are being renewed, step ${RENEWAL_STEPS.indexOf(renewal.step) + 1} of ${RENEWAL_STEPS.length}; ${who}`,
   ];
 }

@@ -102,7 +102,7 @@ async function openRecovering(
   file: ClusterFile,
   { ring, client, reopen }: { ring: ClusterKeyRing; client: PeerClient; reopen: () => void },
 ): Promise<OpenedLedger> {
-  const reason = 'a new generation is being made';
+  const reason = 'a new generation is being created';
   const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', reason]);
   const keys = keysClient(context.layout);
   const stop = new AbortController();
@@ -117,7 +117,7 @@ async function openRecovering(
   }
 
   async function cancelRecovery({ cancel }: RecoverRequest): Promise<void> {
-    if (!cancel) throw new ClusterError('no-quorum', 'a new generation is being made');
+    if (!cancel) throw new ClusterError('no-quorum', 'a new generation is being created');
     if (isIrreversible) {
       throw new ClusterError(
         'refused',
@@ -142,7 +142,7 @@ async function openRecovering(
       } catch (error) {
         const problem = (error as Error).message;
         log.error({ problem }, 'the new generation has not begun yet');
-        notify(`a new generation is being made; it is tried again: ${problem}`);
+        notify(`a new generation is being created; retrying after an error: ${problem}`);
       }
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, RETRY_MS);

@@ -89,5 +89,5 @@ export class OwnDeparture {
 
 function stallReason({ left, inLine, queued, held, waitsFor }: DrainState): string {
   const reason = waitsFor === '' ? '' : `; ${waitsFor}`;
-  return `${left} mails are left (${inLine} in the line, ${queued} queued, ${held} held)${reason}, and nothing has moved for a minute`;
+  return `${left} messages are left (${inLine} being processed, ${queued} queued, ${held} quarantined)${reason}, and nothing has moved for a minute`;
 }

@@ -201,7 +201,7 @@ export class BerCursor {
 
   /** Throws if any data remains. */
   finish(): void {
-    if (!this.atEnd) throw new Asn1Error('malformed', 'octets after the last element');
+    if (!this.atEnd) throw new Asn1Error('malformed', 'trailing data after the last element');
   }
 }
 

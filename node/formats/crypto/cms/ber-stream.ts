@@ -58,7 +58,7 @@ export class BerStream {
 
   /** Closes the innermost container, which must be at its end. */
   leave(): void {
-    if (this.peek !== null) throw new Asn1Error('malformed', 'octets after the last element');
+    if (this.peek !== null) throw new Asn1Error('malformed', 'trailing data after the last element');
     const container = this.#containers.pop();
     if (container?.end === null) this.#skip(2);
   }
@@ -109,7 +109,7 @@ export class BerStream {
       const segment = this.#header();
       if (segment.tag === TAG.octetString && segment.length !== null) yield* this.#pieces(segment.length);
       else if (segment.tag === (TAG.octetString | CONSTRUCTED)) this.#push(segment);
-      else throw new Asn1Error('malformed', 'a segment is no OCTET STRING');
+      else throw new Asn1Error('malformed', 'a segment is not an OCTET STRING');
     }
   }
 

@@ -48,7 +48,7 @@ async function parse(publicKey: Uint8Array): Promise<Key> {
 
 function rejectFloodedKey(publicKey: Uint8Array): void {
   if (publicKey.length > KEY_BYTES_MAX) {
-    throw new OpenPgpError('too-large', `a key of ${publicKey.length} octets`);
+    throw new OpenPgpError('too-large', `a key of ${publicKey.length} bytes`);
   }
   let signatures = 0;
   for (const { tag } of packetsOf(publicKey)) if (tag === TAG.signature) signatures += 1;

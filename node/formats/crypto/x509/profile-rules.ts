@@ -32,7 +32,7 @@ export function commonViolations(certificate: X509Certificate): string[] {
   const { serialOctets } = certificate;
   const bytes = serialOctets[0] === 0 ? serialOctets.length - 1 : serialOctets.length;
   return violated([
-    [bytes >= SERIAL_BYTES_MIN && serialOctets.length <= SERIAL_BYTES_MAX, 'serial of 8 to 20 octets'],
+    [bytes >= SERIAL_BYTES_MIN && serialOctets.length <= SERIAL_BYTES_MAX, 'serial of 8 to 20 bytes'],
     [serialOctets[0]! < 0x80, 'a negative serial'],
     [keyIsStrong(certificate), 'a key that is too weak or of an unusual kind'],
     [!certificate.signatureAlgorithm.weak, 'a weak signature algorithm'],

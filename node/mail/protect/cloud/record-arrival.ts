@@ -36,7 +36,7 @@ function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: 
     const meta = {
       requestId: `arrival|${node}|${server}|${at}`,
       actor: `node/${node}`,
-      reason: 'a mail has arrived',
+      reason: 'a message has arrived',
       atMs: at,
     };
     // If the event log is not writable, the next message retries.

@@ -31,7 +31,7 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
     const meta = {
       requestId: randomUUID(),
       actor: `node/${node}`,
-      reason: 'announced in a signed mail',
+      reason: 'announced in a signed message',
       atMs: command.at,
     };
     const result = await outbox.record({ of: 'partner', command, meta });

@@ -40,7 +40,7 @@ export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredK
 /** The audit reason for an imported certificate or key: the spool id and Message-ID of its message. */
 export function importReason(
   { spoolId, messageId }: MailName,
-  how: 'with the signed mail' | 'with the mail' | 'attached to the mail',
+  how: 'with the signed message' | 'with the message' | 'attached to the message',
 ): string {
   const id = (messageId ?? '').replace(/[^\x21-\x7e]/g, '').slice(0, MESSAGE_ID_CHARACTERS_MAX);
   return `came ${how} ${spoolId}${id === '' ? '' : `, Message-ID ${id}`}`;

@@ -32,7 +32,7 @@ export function certificateImporter(ports: ImportPorts): Learn {
   async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
     if (forAnswers === null) return;
     const { path, problem } = await judge.pathToEncrypt(forAnswers.certificate, forAnswers.others);
-    const reason = importReason(mail, isAttached ? 'attached to the mail' : 'with the signed mail');
+    const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
     const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));

@@ -53,7 +53,7 @@ async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const meta = {
     requestId: randomUUID(),
     actor: `node/${ports.node}`,
-    reason: `found at ${source.name}${found.mail ? ` for the mail ${found.mail.spoolId}` : ''}`,
+    reason: `found at ${source.name}${found.mail ? ` for the message ${found.mail.spoolId}` : ''}`,
     atMs: nowMs(),
   };
   try {

@@ -83,7 +83,7 @@ export function openPgpKeyImporter({
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
     const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.zero);
     if (decision.kind === 'refused' || decision.events.length === 0) return;
-    const reason = importReason(mail, signed ? 'with the signed mail' : 'with the mail');
+    const reason = importReason(mail, signed ? 'with the signed message' : 'with the message');
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
     updatedAtMs.set(fingerprint, at);
     const pending = outbox

@@ -58,7 +58,7 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const meta = {
     requestId: `endings|${settings.node}|${nowMs}`,
     actor: `node/${settings.node}`,
-    reason: 'it ends soon',
+    reason: 'it expires soon',
     atMs: nowMs,
   };
   const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
@@ -125,7 +125,7 @@ async function notifyOwners(ports: OwnerPorts): Promise<void> {
   const meta = {
     requestId: `owners|${settings.node}|${at}`,
     actor: `node/${settings.node}`,
-    reason: 'it ends soon',
+    reason: 'it expires soon',
     atMs: at,
   };
   const result = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);

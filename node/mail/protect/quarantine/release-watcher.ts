@@ -174,7 +174,7 @@ function withRequest(
   if (sendBack) return { header: { ...header, sendBack }, why: { reason: BEING_RETURNED, waitsFor: [] } };
   if (pastRule === null) return { header, why: { reason: 'being released', waitsFor: [] } };
   const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
-  const reason = `released past the rule: ${pastRule}`;
+  const reason = `released, skipping the rule: ${pastRule}`;
   return {
     header: { ...header, pastRules, releasedAtMs: Date.now() },
     why: { reason, waitsFor: [], rule: pastRule },

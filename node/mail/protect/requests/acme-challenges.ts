@@ -78,7 +78,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
     const result = await execute(ledger, externalRequestDecider, stream, command, {
       requestId: `challenge|${spoolId}|${addressKey(address)}`,
       actor: `node/${node}`,
-      reason: 'challenge of an authority',
+      reason: 'ACME challenge from a CA',
       atMs: at,
     });
     return result.kind === 'done';

@@ -117,7 +117,7 @@ function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string):
 
 class LogUnavailable extends Error {
   readonly code = 'no-quorum';
-  override readonly message = 'the log takes no changes';
+  override readonly message = 'the event log is read-only';
 }
 
 async function importNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {

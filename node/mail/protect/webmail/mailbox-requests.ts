@@ -108,7 +108,7 @@ export const recallHandler =
       const meta = {
         requestId: `take back|${spoolId}|${item}`,
         actor: `sender/${sender}`,
-        reason: 'by an answer to the notice',
+        reason: 'by a reply to the notification',
         atMs: ports.nowMs(),
       };
       const result = await recallItem(

@@ -36,7 +36,7 @@ export async function announceAt(
   const meta = {
     requestId: `webmail announced|${spoolId}|${address}`,
     actor: `node/${node}`,
-    reason: 'a letter in webmail',
+    reason: 'a new webmail message',
     atMs: at,
   };
   const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
@@ -105,7 +105,7 @@ async function claimNotification(
   const meta = {
     requestId: `webmail ${what}|${note.item}|${node}|${at}`,
     actor: `node/${node}`,
-    reason: 'letters in webmail',
+    reason: 'new webmail messages',
     atMs: at,
   };
   const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;

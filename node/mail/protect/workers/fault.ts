@@ -55,7 +55,7 @@ export const mayBePermanent = ({ message, code }: Error & { readonly code?: stri
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {
   // The only other write in the pipeline, a PDF password, holds the message instead.
   if (READ_ONLY_CODES.includes(code ?? '')) {
-    return `something has to be recorded first, such as its sender's key, and the log takes no changes now (${code})`;
+    return `something has to be recorded first, such as its sender's key, but the event log is read-only (${code})`;
   }
   return SELF_EXPLANATORY.has(code ?? '') ? message : `${name}: ${message}`;
 }

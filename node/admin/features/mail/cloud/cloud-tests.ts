@@ -99,7 +99,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       from: `MAILER-DAEMON@${requireServer(server).settings.domains[0]}`,
       to,
       subject: 'Test of the mail gateway',
-      text: 'The mail gateway tries its way to the cloud with this mail. Nothing is to be done.',
+      text: 'This message tests the route from the mail gateway to the cloud service. No action is needed.',
       nowMs,
       messageId: `<${id}@${settings.hostname}>`,
       kind: 'auto-generated',
@@ -138,7 +138,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
         await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
         return answer;
       }
-      const reason = 'the test of the way to a cloud is over';
+      const reason = 'the cloud route test has ended';
       const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
       dropQueueCommand(layout, removal, Date.now());
       return answer ?? { taken: false, host: '', answer: 'no response within a minute' };

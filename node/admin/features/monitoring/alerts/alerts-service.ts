@@ -47,10 +47,7 @@ export function alertsService(deps: AlarmsDeps) {
   function requireChannel(name: string): AlarmChannel {
     const channel = models.alarmChannels.all().find((item) => item.name === name);
     if (channel) return channel;
-    throw new AdminRefusal(
-      'unknown',
-      'There is no channel with this name: sealgate alarms channels lists them.',
-    );
+    throw new AdminRefusal('unknown', 'There is no channel with this name. See: sealgate alerts channels');
   }
   return {
     channels: async (): Promise<readonly ChannelRow[]> =>

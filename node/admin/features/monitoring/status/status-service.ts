@@ -151,12 +151,12 @@ function cached<T>(compute: () => T): () => T {
 
 const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
   registration: () => '', // Waiting for the recipient; there is nothing to fix.
-  quorum: (what) => `the password of ${what} has to be made first, and the log takes no changes now`,
-  messenger: (what) => `the messenger has not taken the password of ${what} yet`,
+  quorum: (what) => `the password for ${what} cannot be generated while the event log is read-only`,
+  messenger: (what) => `the delivery service (messenger) has not accepted the password for ${what} yet`,
 };
 
 const waitText = ({ why, isMailbox }: PdfWait): string =>
-  PDF_WAITS[why](isMailbox ? 'a mailbox in webmail' : 'a PDF');
+  PDF_WAITS[why](isMailbox ? 'a webmail mailbox' : 'a PDF');
 
 /** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
 function withPdfWaits(pipeline: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
@@ -202,7 +202,7 @@ function unboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ign
       : [
           {
             place: `receive.listeners, ${name}: organisation`,
-            problem: `there is no organisation '${organisation}'; mail that comes in there is not signed`,
+            problem: `there is no organisation '${organisation}'; mail received there is not signed`,
           },
         ],
   );

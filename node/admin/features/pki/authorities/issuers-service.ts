@@ -149,7 +149,7 @@ export function issuersService(deps: Deps) {
       if (!issuer) {
         throw new AdminRefusal(
           'not-allowed',
-          'No external CA is configured for this mail domain. See: sealgate authorities connect',
+          'No external CA is configured for this mail domain. See: sealgate ca connect',
         );
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };

@@ -79,7 +79,7 @@ async function trustKnown(
   const command = { type: 'TrustCertificate' as const, at: by.atMs };
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };
-  const source = origin === 'directory' ? 'a directory' : 'a mail';
+  const source = origin === 'directory' ? 'a directory' : 'a message';
   return { outcome: 'imported', note: `It was already known from ${source} and is now trusted.` };
 }
 

@@ -36,7 +36,7 @@ function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname
 const asciiText = (text: string): string => (/^[\x20-\x7e]*$/.test(text) ? text : encodeWords(text));
 
 const TEXT: Entity = {
-  before: 'Content-Type: text/plain; charset=utf-8\r\n\r\nThis mail is only tried.\r\n',
+  before: 'Content-Type: text/plain; charset=utf-8\r\n\r\nThis is a test message.\r\n',
   after: '\r\n',
 };
 const EMPTY_ENVELOPE = 'MIAGCSqGSIb3DQEHA6CAMIACAQAxAjAAMIAGCSqGSIb3DQEHATAAgAEAAAAAAAAAAAAA';

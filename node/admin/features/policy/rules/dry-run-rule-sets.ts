@@ -18,7 +18,7 @@ export function dryRunRuleSets(
     const facts = await callMain('facts', { ...query, ruleBooks: [] });
     const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
       const published = facts.newRuleBooks.find((sent) => sent.position === position);
-      if (!published) throw new Error('facts without their rule book');
+      if (!published) throw new Error('facts without their rule set');
       const isCandidate = owner === null ? published.owner === null : organisation === owner;
       return isCandidate ? tried : { book: compileRuleSet(published.book) };
     };

@@ -1,4 +1,5 @@
 /** Runs this gateway's backups one at a time, on schedule or on request, and records each in the event log. */
+
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { placeOf } from '#domain/admin/backup/backup-plan.ts';
@@ -110,7 +111,8 @@ class Runner {
     if (!isIdle()) return;
     for (const { name, end } of models.backups.of(settings.node)) if (!end) await this.#recordEnd(name);
     const { nextAtMs } = backupStatus(this.#deps, nowMs());
-    if (isIdle() && nextAtMs !== null && nextAtMs <= nowMs()) await this.start(this.#system('by the plan'));
+    if (isIdle() && nextAtMs !== null && nextAtMs <= nowMs())
+      await this.start(this.#system('scheduled backup'));
   }
 
   async #recordEnd(name: string): Promise<void> {

@@ -5,6 +5,7 @@
  * Numbers and booleans are always included. Strings are included only from the fields listed here, so a new field is
  * redacted until someone has reviewed it.
  */
+
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
@@ -24,17 +25,17 @@ const SETTINGS_TEXTS = `node hostname receive.tls receive.listeners[].name recei
   web.address web.tls web.trustedProxies[] portal.address publish.address publish.tls webmail.address spool.shadow
   fetch.allowPrivate[] fetch.resolver extensions[].sha256`;
 
-const README = `Support bundle of Sealgate
+const README = `Sealgate support bundle
 
 machine.json   versions, processors, memory
-status.json    processes, log, spool, queue, cluster
-alarms.json    the code of each alarm
-settings.json  sealgate.yaml as the gateway understands it
-events.json    the newest events of the log: position, time and kind, without their content
-backups.json   how the last backups ended
+status.json    processes, event log, spool, queue, cluster
+alarms.json    the code of each alert
+settings.json  the effective settings from sealgate.yaml
+events.json    the most recent events: position, time and kind, without their content
+backups.json   the results of recent backups
 
-It holds no key, no password, no mail, and no name or address of a person. Texts that could hold one say "${REDACTED}".
-It does hold names and network addresses of your machines. Log messages are not in it.
+It contains no keys, passwords, messages, or names or addresses of users. Values that could contain any are replaced with "${REDACTED}".
+It does contain the names and network addresses of your machines. Log lines are not included.
 `;
 
 /** Redacts every string in `value` that is not in one of `fields`. */

@@ -36,9 +36,9 @@ export const unrecordedActions = (deps: RecordDeps): PendingAction[] =>
 /** Resolves once the action is recorded, or after a timeout. */
 export async function recordAction(deps: RecordDeps, act: MachineAction, by: Actor): Promise<void> {
   writeDurable(fileOf(deps), JSON.stringify([...unrecordedActions(deps), { act, by }]));
-  deps.log.warn({ act: act.type, actor: by.actor }, 'done to this machine');
+  deps.log.warn({ act: act.type, actor: by.actor }, 'system action performed');
   const recorded = recordPendingActions(deps).catch((error: Error) =>
-    deps.log.warn({ error: error.message }, 'it is recorded when the log takes changes'),
+    deps.log.warn({ error: error.message }, 'the action will be recorded when the event log is writable'),
   );
   await Promise.race([recorded, wait(RECORD_WAIT_MS, null, { ref: false })]);
 }

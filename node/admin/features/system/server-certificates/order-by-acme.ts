@@ -157,7 +157,7 @@ export async function orderByAcme(
     const { certificate, error } = await pollUntilSettled(context, url, orderSchema);
     if (!certificate)
       throw new Error(
-        `the authority has issued nothing: ${shortLine(error?.detail ?? 'it does not say why')}`,
+        `the CA did not issue a certificate: ${shortLine(error?.detail ?? 'no reason was given')}`,
       );
     const { bytes } = await post(context, certificate, null);
     // The CA's clock may be slightly ahead of ours.

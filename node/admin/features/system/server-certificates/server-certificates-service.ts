@@ -101,7 +101,7 @@ function checkNames(deps: ServerDeps, server: ServerName, certificate: X509Certi
   if (known.length === 0 || known.some(matches)) return;
   throw new AdminRefusal(
     'not-allowed',
-    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. To use it with a different server name, confirm with --other-name.`,
+    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. To use it with a different server name, confirm with --allow-name-mismatch.`,
   );
 }
 

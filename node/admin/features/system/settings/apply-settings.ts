@@ -42,7 +42,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
 
   async function recordRollback(problem: string): Promise<SettingsOutcome> {
     const at = Date.now();
-    const meta = { requestId: randomUUID(), actor: 'system', reason: 'the change did not work', atMs: at };
+    const meta = { requestId: randomUUID(), actor: 'system', reason: 'the settings change failed', atMs: at };
     await execute(ledger, settingsDecider, stream, { type: 'PutBackSettings', problem, at }, meta).catch(
       (error: Error) => log.error({ error: error.message }, 'cannot record the settings rollback'),
     );

@@ -28,7 +28,7 @@ export function mailServerConfig({ mailServer }: Answers, { host, port }: Listen
   if (mailServer?.kind !== 'exchange') return null;
   return [
     `New-SendConnector -Name 'Sealgate' -Usage Custom -AddressSpaces 'SMTP:*;1' -DNSRoutingEnabled $false -SmartHosts '${host}' -Port ${port} -SmartHostAuthMechanism None`,
-    '# Mail can leave past the gateway by every other connector in this list. Disable those that you do not need:',
+    '# Mail can bypass the gateway through any other connector in this list. Disable those that you do not need:',
     'Get-SendConnector | Format-Table Name, AddressSpaces, Enabled',
   ].join('\n');
 }

@@ -164,7 +164,7 @@ async function sendTestMail(
     'MIME-Version: 1.0',
     'Content-Type: text/plain; charset=us-ascii',
     '',
-    'This mail tests a new mail gateway. Nothing is to be done.',
+    'This message tests a new mail gateway. No action is needed.',
   ];
   const server = firstServer(settings, sender);
   if (!server) return { sinceMs, finding: found('send-yourself', sender, 'no route matches it') };

@@ -4,6 +4,7 @@
  *
  * Such a drain is recognised by its actor, which is the gateway itself. An operator's drain is never ended here.
  */
+
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
@@ -65,12 +66,12 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs } as const;
       await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
     }
-    if (!isLeaving()) return { kind: 'fault', why: 'an operator has called off its drain' };
+    if (!isLeaving()) return { kind: 'fault', why: 'an operator has cancelled its drain' };
     const givenUp = deps.models.gateways.departure?.givenUp;
     if (givenUp) return { kind: 'fault', why: givenUp };
     const state = await deps.others.drain(node);
-    if (!state?.draining) return { kind: 'waits', why: 'it has not begun to hand over its mails' };
-    return isDrained(state) ? DONE : { kind: 'goes-on', why: `${state.left} mails are left` };
+    if (!state?.draining) return { kind: 'waits', why: 'it has not begun to hand over its messages' };
+    return isDrained(state) ? DONE : { kind: 'goes-on', why: `${state.left} messages are left` };
   }
 
   async function pause(): Promise<StepOutcome> {
@@ -78,10 +79,10 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
       await runHostAction(deps, { act: 'run-level', level: 'draining' }, byGateway(deps, node));
     const { mails, runLevel } = await machineState(deps, { status: () => status.status({ quietly: true }) });
     const left = mails.inLine + mails.fresh;
-    if (left > 0) return { kind: 'waits', why: `${left} mails are being worked on` };
+    if (left > 0) return { kind: 'waits', why: `${left} messages are being processed` };
     return Date.now() - (runLevel?.sinceMs ?? 0) > RUN_LEVEL_DELAY_MS
       ? DONE
-      : { kind: 'waits', why: 'it stops accepting mail' };
+      : { kind: 'waits', why: 'waiting for it to stop accepting mail' };
   }
 
   return async (mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {

@@ -144,7 +144,7 @@ function upgradeService(
   async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
     const turn = state === 'running' ? turnOf(upgrade) : null;
-    const detail = turn ? ((await waitOf(turn.node)) ?? 'it does not answer now') : cause;
+    const detail = turn ? ((await waitOf(turn.node)) ?? 'it is not responding') : cause;
     const gateways = upgrade.gateways.map(({ name }) => name);
     const byHand = way?.byHand ?? false;
     return { version, state, actor, reason, begunAtMs, changedAtMs, gateways, done, step, byHand, detail };

@@ -45,7 +45,7 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
     if (status.hsm !== null && status.hsm !== 'ready')
       return `its security module is not ready (${status.hsm})`;
     if (!status.log?.writable)
-      return `it can make no changes (${status.log?.reason ?? 'its log does not answer'})`;
+      return `it cannot record changes (${status.log?.reason ?? 'its event log is not responding'})`;
     const { view, members } = await readCluster();
     const reported = view.members.find(({ node }) => node === view.self)?.version;
     if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
@@ -104,7 +104,7 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
 }
 
 function lagOf({ role, behind, engine }: SeenMember): string {
-  if (behind !== 0) return `it lacks ${behind} events of the log`;
+  if (behind !== 0) return `its event log is ${behind} events behind`;
   return role !== 'voter' || (engine?.answers && engine.state === 'voter') ? '' : 'its etcd does not vote';
 }
 

@@ -159,7 +159,7 @@ export const isCertificateFailure = ({ code = '' }: FetchFailure): boolean =>
 
 export const causeOf = (failure: FetchFailure): string =>
   isCertificateFailure(failure)
-    ? `its certificate is not trusted: specify your CA (--authority) and use the name that is in the certificate (${failure.detail})`
+    ? `its certificate is not trusted: specify your CA (--ca-file) and use the name that is in the certificate (${failure.detail})`
     : failure.detail;
 
 export const directoryRefusal = (failure: FetchFailure): AdminRefusal =>

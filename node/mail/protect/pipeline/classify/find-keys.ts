@@ -5,6 +5,7 @@
  * looked up concurrently, within the configured timeout; for each, the sources are tried in order until one has an
  * encryption key. A failure or timeout is reported as such and never treated as "no key".
  */
+
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
 import { keyOfAddress } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
 import { mergeKey, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
@@ -45,7 +46,7 @@ export async function findKeys(
       const withinMs = Math.ceil(deadlineMs - performance.now());
       const response = withinMs > 0 ? await callMain('askKeySource', { source, address, withinMs }) : null;
       if (response?.kind !== 'answered') {
-        errors.push(`${source}: ${response?.why ?? 'not asked in time'}`);
+        errors.push(`${source}: ${response?.why ?? 'not queried in time'}`);
         continue;
       }
       const { certificates, openPgp } = response.found;

@@ -37,7 +37,10 @@ export function unpacked(mail: MailContent): Unpacked {
 export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'> {
   if (!isAlreadyUnpacked(mail.entity)) return unpacked(mail);
   const { octets, entity } = mail;
-  return { mail: { octets, entity }, notes: ['winmail.dat stays as it is: another gateway has unpacked it'] };
+  return {
+    mail: { octets, entity },
+    notes: ['winmail.dat was not unpacked: another gateway has already done so'],
+  };
 }
 
 /** Also unpacks inside signatures, which the recipient of a PDF cannot verify anyway. */
@@ -58,7 +61,7 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
         notes: result.notes,
         hasUnread: result.hasUnread,
       }
-    : { mail, notes: ['winmail.dat stays as it is: it has too many parts'], hasUnread: true };
+    : { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
@@ -101,7 +104,7 @@ export function unpackedCopy(version: Version, { copy, outside, toOurs, setting 
   // Internal mail is left alone, because Outlook reads its own format.
   if (!isChanged && !outside && toOurs) return version;
   if (!isChanged && firstValue(version.entity.header, 'dkim-signature') !== null)
-    return { ...version, notes: ['winmail.dat stays as it is: the DKIM signature of the mail covers it'] };
+    return { ...version, notes: ["winmail.dat was not unpacked: the message's DKIM signature covers it"] };
   const { mail, notes } = unpackedOnce(version);
   const isDone = mail.entity !== version.entity;
   return {

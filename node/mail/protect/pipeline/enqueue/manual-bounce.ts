@@ -20,8 +20,8 @@ import { buildBounce } from './bounce-report.ts';
 import { holdMail } from './quarantine.ts';
 
 const FAILURE = 'returned-by-hand';
-const NO_SENDER = 'it cannot be returned: it has no sender';
-const NOT_WANTED = 'it cannot be returned: its sender wants no reports';
+const NO_SENDER = 'it cannot be bounced: it has no sender';
+const NOT_WANTED = 'it cannot be bounced: its sender wants no reports';
 
 type Ports = Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>;
 
@@ -85,7 +85,7 @@ export async function bounceMail(
 function reported({ address }: EnvelopeRecipient, heldBecause: string | null): RecipientReport {
   const known = { recipient: address, rule: null, copies: [] };
   if (heldBecause !== null) return { ...known, reasons: [heldBecause], end: 'hold', why: heldBecause };
-  return { ...known, reasons: ['returned by an operator'], end: 'back-to-sender', why: FAILURE };
+  return { ...known, reasons: ['bounced by an operator'], end: 'back-to-sender', why: FAILURE };
 }
 
 /** Parses the header alone. The result has no fields if the header exceeds the limits. */

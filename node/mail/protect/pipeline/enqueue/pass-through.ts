@@ -84,7 +84,7 @@ async function passThroughReason(
     if (isJournal) return 'a journal report';
     // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
     const quotes = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
-    if (facts.isBounce) return quotes ? null : 'a report of a mail system';
+    if (facts.isBounce) return quotes ? null : 'a delivery report';
     if (isAutomatic(fields)) return 'an automatic reply';
   }
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
@@ -99,5 +99,5 @@ async function passThroughReason(
   for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)
     return null;
-  return 'it has been here before';
+  return 'already processed by this gateway';
 }

@@ -53,11 +53,11 @@ export async function answerChallenge(
   const changed = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
     plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
   if (problem !== null) {
-    return { ...unchanged, plans: changed({}, `challenge of an authority, not answered: ${problem}`) };
+    return { ...unchanged, plans: changed({}, `ACME challenge from a CA, not answered: ${problem}`) };
   }
   const notices = response === null ? [] : [responseTo(mail, plan.recipient, response, ports)];
   const reason =
-    response === null ? 'challenge of an authority, answered before' : 'challenge of an authority';
+    response === null ? 'ACME challenge from a CA, already answered' : 'ACME challenge from a CA';
   return { plans: changed({ copies: [], end: { kind: 'deleted' } }, reason), notices };
 }
 
@@ -133,7 +133,7 @@ async function dkimProblem(
 ): Promise<string | null> {
   // Absent fields need not be signed: an added one would be detected as unsigned.
   const wanted = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
-  if (new Set(wanted).size !== wanted.length) return 'it has a field twice';
+  if (new Set(wanted).size !== wanted.length) return 'it has a duplicate header field';
   const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and rarely needed.
   const { results } = await dkimVerify(Buffer.from(mail), {
     strict: true,
@@ -145,13 +145,13 @@ async function dkimProblem(
   });
   const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();
   const own = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
-  if (own.length === 0) return `it has no DKIM signature of ${domain}`;
+  if (own.length === 0) return `it has no DKIM signature from ${domain}`;
   const passing = own.filter(({ status }) => status.result === 'pass');
   if (passing.length === 0)
-    return `its DKIM signature is not good: ${own[0]?.status.comment ?? 'it does not fit'}`;
+    return `its DKIM signature is invalid: ${own[0]?.status.comment ?? 'it does not verify'}`;
   const coversAll = passing.some(({ signingHeaders }) => {
     const signed = new Set((signingHeaders?.keys ?? '').toLowerCase().split(/:\s*/));
     return wanted.every((key) => signed.has(key));
   });
-  return coversAll ? null : 'its DKIM signature leaves out fields';
+  return coversAll ? null : 'its DKIM signature does not cover all required fields';
 }

@@ -5,6 +5,7 @@
  * Other internal mail to the gateway's own address is bounced with an explanation, so that nobody assumes it had an
  * effect.
  */
+
 import { timingSafeEqual } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -73,11 +74,11 @@ export async function handleRecall(
   if (author === null || !mayAutoReply(mail.header.envelope.sender, header))
     return withEnd({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
   if (notice && (await isRecalled(mail, author, notice, ports)))
-    return withEnd({ kind: 'deleted' }, 'its sender takes back a letter in webmail');
+    return withEnd({ kind: 'deleted' }, 'a request to recall a webmail message');
   const failure: FailureName = notice ? 'not-recalled' : 'gateway-address';
   return withEnd(
     { kind: 'back-to-sender', failure, text: '' },
-    'addressed to the gateway, and no valid recall',
+    'addressed to the gateway, but not a valid recall request',
   );
 }
 

@@ -41,7 +41,7 @@ const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for e
 const GROWTH = 1.37; // Base64 including line endings (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
-  registration: 'the partner was asked to choose a password',
+  registration: 'the recipient was asked to choose a password',
   quorum: 'no password can be generated while the event log is read-only',
   messenger: 'the password delivery service (messenger) has not accepted the password yet',
 } as const;
@@ -189,7 +189,7 @@ function noteOf(version: Version, isClear: boolean, result: Reason = ''): { read
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
     ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
   ];
-  const taken = takenOut && isClear ? [`kept, and taken out of the mail: ${takenOut.join(', ')}`] : [];
+  const taken = takenOut && isClear ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
   const all = [...taken, ...notes, ...converted, ...(result === '' ? [] : [result])];
   return all.length === 0 ? {} : { note: joinReasons(all) };
 }

@@ -143,7 +143,7 @@ describe('a gateway that is to leave', () => {
       WITHIN_MS,
       () => 'not taken',
     );
-    await reached('a', ({ waitsFor }) => waitsFor === 'b has copies of mails and does not answer');
+    await reached('a', ({ waitsFor }) => waitsFor === 'b holds message copies and is not responding');
     assert.ok(existsSync(join(a.layout.shadow, 'handing.json')), 'a restart must ask again, too');
     assert.deepEqual(await a.verdicts(id), ['wait']);
     assert.equal((await state('a')).left, 1);
@@ -228,7 +228,7 @@ describe('a gateway that is to leave', () => {
     await until(told, WITHIN_MS, () => JSON.stringify(last));
     assert.match(
       last!.waitsFor as string,
-      /no other gateway takes 1 mails|get a copy on another gateway first/,
+      /no other gateway can accept 1 messages|have to be copied to another gateway first/,
     );
     assert.equal(last!.left as number, 1);
   });

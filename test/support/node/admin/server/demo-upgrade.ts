@@ -26,7 +26,7 @@ export function demoUpgrade(
         ...{ name, runs: '0.1.0', byHand: name === 'gw-1', pausesChanges: false },
         drain: withoutDrain ? 'pause' : 'hand-over',
       })),
-      obstacles: version === '0.2.0' ? [] : [`${version} is not on offer on gw-2`],
+      obstacles: version === '0.2.0' ? [] : [`${version} is not available on gw-2`],
     }),
     async begin({ version }, by) {
       const { actor, reason, atMs } = by;

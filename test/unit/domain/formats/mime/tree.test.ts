@@ -182,7 +182,7 @@ describe('the limits of the MIME tree', () => {
       HEADER_FIELDS_MAX,
     );
     const part = `--b\nX: ${'y'.repeat(HEADER_BYTES_MAX - 10)}\n\n`;
-    tooComplex(mail(`Content-Type: multipart/mixed; boundary=b\n\n${part.repeat(20)}`), /in sum/);
+    tooComplex(mail(`Content-Type: multipart/mixed; boundary=b\n\n${part.repeat(20)}`), /total header size/);
   });
   it('also bound the parsing time', () => {
     const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.

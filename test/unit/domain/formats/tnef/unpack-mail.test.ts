@@ -171,7 +171,7 @@ describe('a meeting in winmail.dat', () => {
   it('stays in winmail.dat next to its text if it is recurring, and the trace says so', () => {
     const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
-    assert.match(seen.notes[0] ?? '', /stays in the mail for a meeting that is a series/);
+    assert.match(seen.notes[0] ?? '', /is kept in the message because of a meeting that is a series/);
   });
 });
 
@@ -186,14 +186,14 @@ describe('unreadable content', () => {
   it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
       kept(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
-      /stays as it is: it is cut off or damaged/,
+      /was not unpacked: it is cut off or damaged/,
     );
-    assert.match(kept(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /another format/);
+    assert.match(kept(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
     const deep = Array.from({ length: 12 }).reduce<object>(
       (message) => ({ messages: [{ name: 'm', message }] }),
       {},
     );
-    assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /too deep/);
+    assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
   });
 
   it('is left alone if a signature covers it', () => {

@@ -146,7 +146,7 @@ describe('the Exchange Online setup script', () => {
   it('warns of a rule that stops processing before mail reaches the gateway', () => {
     const { warnings } = run(exchangeScript(SETUP), usedTenant());
     assert.equal(warnings.length, 1);
-    assert.match(warnings[0]!, /the rule Archive applies/);
+    assert.match(warnings[0]!, /the rule Archive does not reach the gateway/);
   });
 
   it('trusts only the domains that currently add ARC seals', () => {

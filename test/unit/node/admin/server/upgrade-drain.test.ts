@@ -89,7 +89,7 @@ it('does not overrule an operator who cancels the drain', async (t) => {
   const { drained, byOperator } = await inItsTurn(t, 'hand-over');
   await drained();
   await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
-  assert.deepEqual(await drained(), { kind: 'fault', why: 'an operator has called off its drain' });
+  assert.deepEqual(await drained(), { kind: 'fault', why: 'an operator has cancelled its drain' });
 });
 
 it('does not end a drain or a run level that an operator has set', async (t) => {

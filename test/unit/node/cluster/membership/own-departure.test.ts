@@ -75,7 +75,7 @@ describe('a gateway that is asked to leave', () => {
     const departure = await told('out');
     const gateway = chore();
     for (const left of [3, 2, 1]) {
-      mails = { ...EMPTY, left, held: left, waitsFor: 'no other gateway takes 1 mails' };
+      mails = { ...EMPTY, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
       await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
@@ -84,7 +84,7 @@ describe('a gateway that is asked to leave', () => {
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
     const { departure: after } = await cluster.change({ type: 'CallOffDeparture', node: 'a', at: 3 });
-    assert.match(after!.givenUp, /^1 mails are left .*no other gateway takes 1 mails/);
+    assert.match(after!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
     mails = EMPTY;
     await gateway.poll(after);
     assert.equal((await kinds()).length, 2);

@@ -132,7 +132,7 @@ describe('the turns of an upgrade', () => {
     const { acts, after, goOn } = upgrading(t, ...two(), witness);
     assert.equal(await after(1), 'running a drain');
     witness.isUp = false;
-    assert.equal(await after(), 'stopped a drain the witness w does not answer, after 1 min');
+    assert.equal(await after(), 'stopped a drain the witness w is not responding, after 1 min');
     assert.ok(!acts.includes('a installs'));
     witness.isUp = true;
     await goOn();
@@ -156,7 +156,10 @@ describe('the turns of an upgrade', () => {
       a.isUp = false;
       return {};
     };
-    assert.equal(await upgrading(t, a, b).after(), 'stopped a install it does not answer b, after 1 min');
+    assert.equal(
+      await upgrading(t, a, b).after(),
+      'stopped a install it is not responding to b, after 1 min',
+    );
   });
 
   it('stop if a process of the new version keeps crashing', async (t) => {
@@ -197,8 +200,8 @@ describe('the turns of an upgrade', () => {
     assert.equal(a.chore.waitsFor, '');
     b.isUp = false;
     assert.equal(await after(1), 'running a install');
-    assert.equal(a.chore.waitsFor, 'do not install yet: b does not answer');
-    assert.match(await after(), /^stopped a install do not install yet: b does not answer/);
+    assert.equal(a.chore.waitsFor, 'do not install yet: b is not responding');
+    assert.match(await after(), /^stopped a install do not install yet: b is not responding/);
   });
 
   it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {

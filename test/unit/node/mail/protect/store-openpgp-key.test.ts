@@ -55,8 +55,8 @@ function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] 
 
 describe('a key received in a message', () => {
   it('is stored, and the log names the message', () => {
-    assert.deepEqual(keptOf(sent()), ['b0b came with the mail s']);
-    assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed mail s']);
+    assert.deepEqual(keptOf(sent()), ['b0b came with the message s']);
+    assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed message s']);
   });
 
   it('is ignored if it is unsigned and another key is known, and stored next to that key if it is signed', () => {

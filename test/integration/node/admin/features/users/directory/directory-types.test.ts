@@ -202,7 +202,7 @@ describe('people of a directory server', () => {
       for (const over of [{ server: slapd.secureUrl }, { startTls: true }])
         await assert.rejects(
           directory.read({ ...asked, ...over, what: 'people' }),
-          /not trusted.*--authority.*\(self.signed certificate\)$/,
+          /not trusted.*--ca-file.*\(self.signed certificate\)$/,
         );
       const inClear = slapd.secureUrl.replace('ldaps:', 'ldap:');
       for (const over of [{}, { user: null }, { startTls: true }])
