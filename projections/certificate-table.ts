@@ -5,8 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Certificate, CertificateFacts } from '#domain/pki/certificates/certificate.ts';
-import type { TextStore } from './text-store.ts';
-import { StoredCertificate } from './text-store.ts';
+import { StoredCertificate, type TextStore } from './text-store.ts';
 
 // Rows of short strings are packed into one buffer: there is no per-string overhead, and hex fingerprints take half the
 // space.

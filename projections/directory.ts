@@ -1,7 +1,6 @@
 /** The user directory: the merged contents of all imported lists. */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
 import { type GroupPath, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';

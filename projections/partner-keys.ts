@@ -4,8 +4,7 @@ import { type PartnerKey, partnerKeyDecider } from '#domain/pki/keys/partner-key
 import { evolve } from './folds.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
-import type { TextStore } from './text-store.ts';
-import { StoredPartnerKey } from './text-store.ts';
+import { StoredPartnerKey, type TextStore } from './text-store.ts';
 
 export type KnownPartnerKey = Exclude<PartnerKey, { status: 'absent' }> & {
   readonly firstPosition: bigint;

@@ -4,8 +4,7 @@
  * been elected. An abandoned write is `unclear`, as it would be after a timeout.
  */
 import { QuorumError } from '../key-value-quorum.ts';
-import type { MemberStatus } from './cluster-messages.ts';
-import { STATUS } from './cluster-messages.ts';
+import { type MemberStatus, STATUS } from './cluster-messages.ts';
 import type { Endpoint } from './endpoint.ts';
 
 /** A commit normally completes by then, even between continents. */

@@ -3,8 +3,7 @@
 import { textField } from '#domain/formats/mime/header.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { Language } from '#domain/kernel/language.ts';
-import { LANGUAGES } from '#domain/kernel/language.ts';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 import { statusTexts } from './status-texts.ts';
 

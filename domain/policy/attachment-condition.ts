@@ -1,8 +1,7 @@
 /** The condition on attachments: their number, names and types. */
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import type { PartialMatch } from './condition-kind.ts';
-import { type ConditionDefinition, text } from './condition-kind.ts';
+import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
 import type { MailFacts } from './facts.ts';
 import { compileOperand, isList, operandProblems, quoteWarnings } from './named-lists.ts';
 import type { Definitions } from './rule-set-definitions.ts';

@@ -4,8 +4,7 @@
  */
 import type { CompiledRuleSet } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import type { RecipientPlan } from './plan.ts';
-import { type Copy, UNPROTECTED } from './plan.ts';
+import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { effectiveFacts, planWithCommands } from './plan-commands.ts';
 import { planDelegates } from './plan-delegates.ts';
 import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';

@@ -5,8 +5,7 @@
  * Stream `people-list/<name>`, with the name in lower case. Lists neither grant nor remove seats.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import type { ListEntry } from './list-entry.ts';
-import { type PackedEntries, packed } from './list-entry.ts';
+import { type ListEntry, type PackedEntries, packed } from './list-entry.ts';
 
 export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
 

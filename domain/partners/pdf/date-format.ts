@@ -1,7 +1,6 @@
 /** Formats dates in the reader's language and the sender's time zone. */
 
-import type { Language } from '#domain/kernel/language.ts';
-import { localeOf } from '#domain/kernel/language.ts';
+import { type Language, localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 /** Date and time with the UTC offset. Returns the field unchanged if it is not a valid date (RFC 5322 §3.3). */

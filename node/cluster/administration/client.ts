@@ -3,8 +3,7 @@
  * the ledger.
  */
 
-import type { IpcStream } from '#node/platform/ipc/client.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import {
   LEDGER_WAIT_MS,

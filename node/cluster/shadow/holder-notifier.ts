@@ -7,8 +7,7 @@
  * (reconcile.ts).
  */
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import type { Progress } from './shadow-protocol.ts';
-import { claimedResponseSchema, IDS_MAX } from './shadow-protocol.ts';
+import { claimedResponseSchema, IDS_MAX, type Progress } from './shadow-protocol.ts';
 import { QUERY_TIMEOUT_MS, RETRY_MS } from './timing.ts';
 
 const PENDING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.

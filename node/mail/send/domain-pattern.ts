@@ -1,8 +1,7 @@
 /** A domain in a queue command or ETRN: `example.org`, or `.example.org` to include its subdomains (RFC 1985 §5.3.1). */
 
 import { domainOf } from '#node/mail/routing/mailer-table.ts';
-import type { DeferredMessage } from './queue/state-journal.ts';
-import { stateOf } from './queue/state-journal.ts';
+import { type DeferredMessage, stateOf } from './queue/state-journal.ts';
 
 export interface DomainPattern {
   fits(address: string): boolean;

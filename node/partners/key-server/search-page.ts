@@ -1,8 +1,7 @@
 /** The public search page: a field for an exact address, that user's keys, and our root CAs. */
 
 import { createHash, X509Certificate } from 'node:crypto';
-import type { Language } from '#domain/kernel/language.ts';
-import { LANGUAGES } from '#domain/kernel/language.ts';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import de from '#locales/de/key-server.json' with { type: 'json' };
 import en from '#locales/en/key-server.json' with { type: 'json' };
 import fr from '#locales/fr/key-server.json' with { type: 'json' };

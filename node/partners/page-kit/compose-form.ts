@@ -1,8 +1,7 @@
 /** The compose form of the portal and webmail: text and attachments, with data attributes for the script. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import type { Frame } from './frame.ts';
-import { tokenField } from './frame.ts';
+import { type Frame, tokenField } from './frame.ts';
 import { type Html, html } from './html.ts';
 import { formatFileSize, pageTexts } from './texts.ts';
 

@@ -5,8 +5,7 @@
  * to the site's root (`./`, `../` …), so the site works under any proxy path.
  */
 
-import type { Language } from '#domain/kernel/language.ts';
-import { LANGUAGES } from '#domain/kernel/language.ts';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import type { Branding } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
 import { formatTimestamp, pageTexts } from './texts.ts';

@@ -10,8 +10,7 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
-import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { SpoolError } from '#node/storage/spool/spool-writer.ts';
+import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { ComposeLimits, UploadProblem } from './compose-form.ts';
 import { MessageBuilder, type MessageHead } from './message-builder.ts';
 

@@ -7,8 +7,7 @@
  */
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Language } from '#domain/kernel/language.ts';
-import { isLanguage } from '#domain/kernel/language.ts';
+import { isLanguage, type Language } from '#domain/kernel/language.ts';
 import { cookieOf, cookiesOf, cookieWriter } from '../page-kit/http.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';

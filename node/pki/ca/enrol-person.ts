@@ -29,12 +29,10 @@ import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificat
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import type { EffectiveProfile } from './effective-profile.ts';
-import { profileFor } from './effective-profile.ts';
+import { type EffectiveProfile, profileFor } from './effective-profile.ts';
 import { generateKey } from './generate-key.ts';
 import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
-import type { OwnAuthority } from './own-authority.ts';
-import { authoritySigner, issuerUrls } from './own-authority.ts';
+import { authoritySigner, issuerUrls, type OwnAuthority } from './own-authority.ts';
 
 export interface EnrolRequest {
   /** Canonical. It is converted to lower case. */

@@ -6,8 +6,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';

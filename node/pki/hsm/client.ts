@@ -6,8 +6,7 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
-import type { HsmConsolePort, HsmPort } from './port.ts';
-import { HsmError } from './port.ts';
+import { type HsmConsolePort, HsmError, type HsmPort } from './port.ts';
 
 /** Shorter than the timeout of the callers of `keys`, so that they see the real cause. */
 const RESTART_WAIT_MS = 5_000;

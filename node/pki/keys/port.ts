@@ -239,13 +239,15 @@ export interface ClusterKeyPort {
  * A token's purpose: replying to a PDF, accepting an invitation, a portal session, a stored secret for operator
  * sign-in, a browser's ticket between two sign-in steps, or a stored password for another server.
  */
-export type TokenPurpose =
-  | 'pdf-reply'
-  | 'pdf-invitation'
-  | 'pdf-session'
-  | 'sign-in-secret'
-  | 'sign-in-ticket'
-  | 'server-password';
+export const TOKEN_PURPOSES = [
+  'pdf-reply',
+  'pdf-invitation',
+  'pdf-session',
+  'sign-in-secret',
+  'sign-in-ticket',
+  'server-password',
+] as const;
+export type TokenPurpose = (typeof TOKEN_PURPOSES)[number];
 
 /** An initial or reset password, and the account's private key locked with it. */
 export interface ResetWebmailPassword {

@@ -6,8 +6,7 @@
  * "Revoked" from any source wins, and a missing response never counts as "good".
  */
 
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { Crl } from '#node/formats/crypto/x509/crl.ts';
 import {

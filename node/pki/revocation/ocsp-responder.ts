@@ -7,10 +7,8 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Certificate, certificateDecider } from '#domain/pki/certificates/certificate.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { readCertificate, serialText } from '#node/formats/crypto/x509/certificate.ts';
-import type { CertificateId } from '#node/formats/crypto/x509/ocsp-request.ts';
-import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
+import { readCertificate, serialText, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type CertificateId, readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import {
   type OcspSigner,
@@ -20,8 +18,7 @@ import {
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { StatusPorts } from './certificate-status.ts';
-import { certificateStatus } from './certificate-status.ts';
+import { certificateStatus, type StatusPorts } from './certificate-status.ts';
 import type { LogIndex, SerialIndex } from './log-index.ts';
 import type { CertificateStatus } from './port.ts';
 import type { ResponderIdentity } from './responder-identity.ts';

@@ -12,8 +12,7 @@ import {
   type AuthorityKeys,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
+import { type ClusterFile, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { fromText, toText } from '#node/cluster/membership/join-protocol.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';

@@ -19,8 +19,7 @@ import {
   type AuthorityKeys,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import type { ClusterFile, KnownMember } from '#node/cluster/membership/cluster-file.ts';
-import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
+import { type ClusterFile, type KnownMember, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { ADMITTED, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';

@@ -22,8 +22,7 @@ import {
   unsupportedCipherName,
 } from './content-cipher.ts';
 import { keyStrength } from './key-strength.ts';
-import type { SeenRecipients } from './recipient-cache.ts';
-import { entryFinder, SEEN_BYTES_MAX } from './recipient-cache.ts';
+import { entryFinder, SEEN_BYTES_MAX, type SeenRecipients } from './recipient-cache.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
 import { isDiffieHellman, matchRecipient } from './recipient-match.ts';
 

@@ -6,8 +6,7 @@
 
 import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import type { Subkey } from 'openpgp';
-import { type Key, readKey } from 'openpgp';
+import { type Key, readKey, type Subkey } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 

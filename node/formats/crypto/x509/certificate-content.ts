@@ -3,8 +3,7 @@
  * against its profile before signing and verified afterwards.
  */
 
-import type { KeyObject } from 'node:crypto';
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, type KeyObject, randomBytes } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {

@@ -14,8 +14,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import type { X509Certificate } from './certificate.ts';
-import { reading } from './certificate.ts';
+import { reading, type X509Certificate } from './certificate.ts';
 import { extensionsIn } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 

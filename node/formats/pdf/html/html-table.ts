@@ -1,6 +1,5 @@
 /** Converts HTML tables, both data tables and the layout tables of newsletters. */
-import type { Block, Cell, Edge, Table } from '#node/formats/pdf/text/model.ts';
-import { ALL_SIDES } from '#node/formats/pdf/text/model.ts';
+import { ALL_SIDES, type Block, type Cell, type Edge, type Table } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
 import { POINTS_PER_PIXEL } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';

@@ -2,8 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { readGif } from './gif.ts';
-import type { PdfImage } from './image.ts';
-import { exifOrientation, isDrawable, isTransposed, type Orientation } from './image.ts';
+import { exifOrientation, isDrawable, isTransposed, type Orientation, type PdfImage } from './image.ts';
 import { readPng } from './png.ts';
 
 const PNG = '\x89PNG\r\n\x1a\n';

@@ -6,8 +6,7 @@ import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
-import type { Extent, LayoutContext } from './strip.ts';
-import { gapStrip, type Strip, shifted } from './strip.ts';
+import { type Extent, gapStrip, type LayoutContext, type Strip, shifted } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 
 /** Per-document caches, so that words are shaped and widths measured only once. */

@@ -5,8 +5,7 @@ import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
-import type { Extent, LayoutContext } from './strip.ts';
-import { gapStrip, heightOf, type Strip } from './strip.ts';
+import { type Extent, gapStrip, heightOf, type LayoutContext, type Strip } from './strip.ts';
 
 /** With more columns, each would be narrower than a character. */
 const COLUMNS_MAX = 60;

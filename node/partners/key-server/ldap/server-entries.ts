@@ -1,6 +1,5 @@
 /** The directory's own entries: the root DSE (RFC 4512 §5.1), the schema (§4.2), and the location of OpenPGP keys. */
-import type { Entry } from './message.ts';
-import { PAGED_RESULTS } from './message.ts';
+import { type Entry, PAGED_RESULTS } from './message.ts';
 import { childDn, type Rdn, SUFFIX } from './names.ts';
 
 export const START_TLS = '1.3.6.1.4.1.1466.20037';

@@ -6,8 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { SubmissionHeader } from '#domain/partners/webmail/submission.ts';
-import type { UploadFile } from '#node/partners/page-kit/message-upload.ts';
-import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
+import { spoolFile, type UploadFile } from '#node/partners/page-kit/message-upload.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SealedTo, sealedFolder } from './compose-calls.ts';

@@ -14,8 +14,7 @@ import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { ComposeCalls } from './compose-calls.ts';
-import { sealedFileAt } from './compose-calls.ts';
+import { type ComposeCalls, sealedFileAt } from './compose-calls.ts';
 
 const COPIES = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
 const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.

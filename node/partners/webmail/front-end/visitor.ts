@@ -3,8 +3,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
-import type { Language } from '#domain/kernel/language.ts';
-import { isLanguage } from '#domain/kernel/language.ts';
+import { isLanguage, type Language } from '#domain/kernel/language.ts';
 import { browserLanguage, cookieOf, cookieWriter } from '#node/partners/page-kit/http.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';

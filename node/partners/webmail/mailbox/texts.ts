@@ -1,7 +1,6 @@
 /** The texts of the webmail pages. */
 
-import type { Language } from '#domain/kernel/language.ts';
-import { localeOf } from '#domain/kernel/language.ts';
+import { type Language, localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import de from '#locales/de/webmail.json' with { type: 'json' };
 import en from '#locales/en/webmail.json' with { type: 'json' };

@@ -1,7 +1,6 @@
 /** The account links at the bottom of every mailbox page. */
 
-import type { Frame } from '#node/partners/page-kit/frame.ts';
-import { signOutButton } from '#node/partners/page-kit/frame.ts';
+import { type Frame, signOutButton } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 

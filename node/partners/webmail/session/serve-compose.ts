@@ -23,8 +23,7 @@ import { notFoundPage } from '#node/partners/webmail/pages/message-pages.ts';
 import { derivedId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { type ComposeView, composeView, languageOf } from './compose-view.ts';
-import type { Session } from './session.ts';
-import { formOf, waitingNames } from './session.ts';
+import { formOf, type Session, waitingNames } from './session.ts';
 
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 

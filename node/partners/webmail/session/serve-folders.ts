@@ -11,8 +11,7 @@ import { messageListPage } from '#node/partners/webmail/pages/message-list-page.
 import { deletePage } from '#node/partners/webmail/pages/message-pages.ts';
 import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
-import type { Session } from './session.ts';
-import { formOf, waitingNames } from './session.ts';
+import { formOf, type Session, waitingNames } from './session.ts';
 
 /** The placeholder header of the sealed index file (mailbox/header-index.ts). */
 const EMPTY_HEADER: Omit<MessageHeader, 'atMs' | 'sizeBytes'> = {

@@ -1,8 +1,7 @@
 /** Generates, finds and removes key pairs in the token. */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
-import type { HsmKey } from '#node/pki/hsm/port.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmKey } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';

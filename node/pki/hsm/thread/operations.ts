@@ -19,8 +19,7 @@ import {
   wrapSealingKey,
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
-import type { TokenSession } from './token-session.ts';
-import { isLoggedIn, rvOf } from './token-session.ts';
+import { isLoggedIn, rvOf, type TokenSession } from './token-session.ts';
 
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 

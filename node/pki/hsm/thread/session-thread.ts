@@ -7,8 +7,7 @@
  */
 import { parentPort, threadId, workerData } from 'node:worker_threads';
 import pkcs11, { type PKCS11 } from 'pkcs11js';
-import type { HsmErrorCode } from '#node/pki/hsm/port.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmErrorCode } from '#node/pki/hsm/port.ts';
 import { CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { logIn, OPERATIONS, type OperationName } from './operations.ts';
 import { syncSoftHsm } from './softhsm-files.ts';

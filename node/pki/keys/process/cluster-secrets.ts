@@ -6,8 +6,7 @@
  * MACs. A removed gateway knows them, so its removal starts a new series. The newest series seals and signs.
  */
 
-import type { KeyObject } from 'node:crypto';
-import { createHash, createHmac, createSecretKey, randomBytes } from 'node:crypto';
+import { createHash, createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

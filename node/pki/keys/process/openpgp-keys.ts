@@ -5,8 +5,7 @@ import { fingerprintOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { packetsOf, packet as packetWith, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { EcParams, SecretPacket } from './openpgp-packet.ts';
-import { openPackets } from './openpgp-packet.ts';
+import { type EcParams, openPackets, type SecretPacket } from './openpgp-packet.ts';
 
 // GnuPG 2.1.5 and others wrote elliptic-curve secret scalars with leading zero octets, which RFC 9580 §3.2 forbids and
 // openpgp.js rejects ("Error reading MPIs"). Removing them does not change the value.

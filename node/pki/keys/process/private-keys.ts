@@ -1,14 +1,12 @@
 /** The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts). */
-import type { KeyObject } from 'node:crypto';
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretPlace } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
-import type { ClusterSecrets } from './cluster-secrets.ts';
-import { macWithKey } from './cluster-secrets.ts';
+import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
 import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
 import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
 import {
@@ -23,8 +21,7 @@ import type { NodeAuthorities } from './node-authorities.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { openPackets } from './openpgp-packet.ts';
-import type { PdfPasswords } from './pdf-passwords.ts';
-import { pdfMailboxName } from './pdf-passwords.ts';
+import { type PdfPasswords, pdfMailboxName } from './pdf-passwords.ts';
 import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './pkcs8-keys.ts';
 import {
   decapsulateWith,

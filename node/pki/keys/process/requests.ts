@@ -6,7 +6,7 @@ import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts';
 import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
+import { type KeysPort, TOKEN_PURPOSES } from '#node/pki/keys/port.ts';
 import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 
 const octets = z.instanceof(Uint8Array);
@@ -31,14 +31,7 @@ const webmailPlace = z.strictObject({
 const newPassword = { form: z.enum(PASSWORD_FORMS), bits: z.number().int().min(80).max(256) };
 const PASSWORD_CHARS_MAX = 1000; // For login attempts from outside; stored passwords are shorter.
 const pdfPassword = z.string().min(1).max(PASSWORD_CHARS_MAX);
-const tokenPurpose = z.enum([
-  'pdf-reply',
-  'pdf-invitation',
-  'pdf-session',
-  'sign-in-secret',
-  'sign-in-ticket',
-  'server-password',
-]);
+const tokenPurpose = z.enum(TOKEN_PURPOSES);
 /** Most tokens must fit in a link, but a webhook's holds CA certificates. */
 const tokenBytesMax = (purpose: string): number => (purpose === 'server-password' ? 20_000 : 4096);
 const ORDER_BYTES_MAX = 65_536;

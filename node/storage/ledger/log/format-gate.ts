@@ -4,8 +4,7 @@
  * that raises the log's format.
  */
 import { randomUUID } from 'node:crypto';
-import type { StoredEvent } from '#consensus/event-log.ts';
-import { type Draft, LogError } from '#consensus/event-log.ts';
+import { type Draft, LogError, type StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';

@@ -6,8 +6,7 @@
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { bind } from './bind-operator.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { hashPassword, readablePassword } from './password.ts';

@@ -2,8 +2,7 @@
 
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -1,7 +1,6 @@
 /** Alerts about monitoring itself: a channel or the syslog server cannot be reached. */
 
-import type { Alert, AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
 import type { AlarmsDeps } from './alerts-service.ts';
 

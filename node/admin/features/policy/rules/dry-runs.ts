@@ -1,8 +1,7 @@
 /** Runs each dry run in its own short-lived thread, so that a message that crashes the parser cannot affect the admin server. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';
-import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { DryRunResult, Trial } from './dry-run-message.ts';
 import type { CandidateRuleSet } from './dry-run-rule-sets.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';

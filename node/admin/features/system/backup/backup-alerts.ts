@@ -1,7 +1,6 @@
 /** Alerts about this gateway's backups. */
 
-import type { Alert, AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { backupStatus } from './backup-status.ts';
 

@@ -1,7 +1,6 @@
 /** Alerts about this host: it is stopped or draining, or actions on it are not yet in the event log. */
 
-import type { Alert, AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RecordDeps, unrecordedActions } from './action-record.ts';
 

@@ -1,8 +1,7 @@
 /** The alert for an upgrade that has stopped on an error. */
 
 import { turnOf } from '#domain/cluster/upgrade.ts';
-import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export const upgradeAlerts =
