@@ -33,8 +33,8 @@ export type RangesMatcher = (ranges: readonly string[]) => Matcher;
 export type FindRule = (client: ClientConnection) => CompiledRule | null;
 
 export function compileRules(rules: readonly ConnectionRule[], inRanges: RangesMatcher): FindRule {
-  const compiled = rules.map((rule) => ({ fits: compileCondition(rule, inRanges), ...compileRule(rule) }));
-  return (client) => compiled.find(({ fits: matches }) => matches(client)) ?? null;
+  const compiled = rules.map((rule) => ({ matches: compileCondition(rule, inRanges), ...compileRule(rule) }));
+  return (client) => compiled.find(({ matches }) => matches(client)) ?? null;
 }
 
 function compileCondition(

@@ -1,6 +1,7 @@
 /**
- * `child-mail-flow.ts SINK_PORT PORT…`: mail to all gateways of a cluster, and the mail server behind them. Each sender begins at a gateway
- * of its own and tries the next when that refuses, as with MX records. When its input ends it prints what became of the mails.
+ * `child-mail-flow.ts SINK_PORT PORT…`: sends mail to all gateways of a cluster and acts as the mail server behind
+ * them. Each sender starts at a different gateway and falls back to the next on failure, as with MX records. When its
+ * input closes, it prints what happened to the messages.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SMTPServer } from 'smtp-server';
@@ -8,16 +9,16 @@ import { submit } from '../../support/gateway/submit.ts';
 
 const PAUSE_MS = 400;
 const SETTLE_MS = 180_000;
-/** Each fifth mail is deferred for so long: a gateway has mails to hand over when its turn comes. */
+/** Every fifth message is deferred for this long, so that each gateway has messages to hand over when it is upgraded. */
 const DEFERRED_MS = 20_000;
 
 export interface MailFlow {
-  /** By each gateway. */
+  /** Per gateway. */
   readonly accepted: readonly number[];
   readonly lost: number;
   readonly twice: readonly string[];
   readonly refusedForGood: number;
-  /** By 4xx, or the connection failed. */
+  /** After a 4xx reply or a failed connection. */
   readonly triedAgain: number;
 }
 
@@ -45,7 +46,7 @@ const sink = new SMTPServer({
     });
   },
 });
-sink.on('error', () => {}); // A gateway that is stopped.
+sink.on('error', () => {}); // Expected when a gateway is stopped.
 await new Promise<void>((resolve) => sink.listen(sinkPort, '127.0.0.1', resolve));
 process.stdin.resume().on('end', () => {
   isEnded = true;

@@ -1,4 +1,4 @@
-/** Two gateways and a witness, each a Debian machine with the package. Needs root, mmdebstrap and systemd-container. */
+/** Two gateways and a witness, each on a Debian machine with the package. Needs root, mmdebstrap and systemd-container. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
@@ -8,7 +8,7 @@ import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-
 const NETWORK = `sealgate-cluster-${process.pid}`;
 const WHY = '--reason test';
 
-/** They share one network, and have an address each. */
+/** The machines share one network, each with its own address. */
 const settingsOf = (node: string, address: string): string => `node: ${node}
 ${REAL_MAIL}
 web: {address: ${address}}
@@ -44,7 +44,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     execFileSync('ip', ['netns', 'delete', NETWORK]);
   });
 
-  it('is made as the manual says', async () => {
+  it('can be set up as the manual describes', async () => {
     const [one, two, witness] = machines;
     await one.restart();
     one.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
@@ -61,7 +61,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     assert.equal(witness.run(`stat -c %U /proc/${witness.pidOf('sealgate-etcd')}`).trim(), 'sealgate-ledger');
   });
 
-  it('keeps its votes while a gateway restarts', async () => {
+  it('keeps its voters while a gateway restarts', async () => {
     const [, two] = machines;
     const etcd = two.pidOf('sealgate-etcd');
     await two.restart();
@@ -69,7 +69,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     assert.equal(two.pidOf('sealgate-etcd'), etcd);
   });
 
-  it('has its witness back after a reboot, and an etcd that was killed', async () => {
+  it('recovers after the witness reboots and after etcd is killed', async () => {
     const [, two, witness] = machines;
     await witness.reboot();
     await witness.says('systemctl is-active sealgate-etcd', /^active/);
@@ -82,7 +82,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
   it('delivers the mail that a lost gateway had accepted', async () => {
     const [one, two] = machines;
     two.write('root/mail', 'Subject: left behind\r\n\r\nstill there?\r\n');
-    // Nobody takes it yet.
+    // The next hop is not accepting mail yet.
     two.run(
       'curl -s --mail-from bob@partner.example --mail-rcpt alice@firm.example -T /root/mail smtp://127.0.0.2:25',
     );
@@ -97,7 +97,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     one.run('sealgate domains add other.example');
   });
 
-  it('was denied nothing that it needs', () => {
+  it('was never denied a permission that it needs', () => {
     for (const machine of machines)
       assert.doesNotMatch(machine.journal(), /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
   });

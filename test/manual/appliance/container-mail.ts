@@ -13,7 +13,10 @@ export function curl(from: NetworkHost, ...words: string[]): Ended {
   return spawnSync('nsenter', [`--net=${from.path}`, ...program, ...words], { encoding: 'utf8' });
 }
 
-/** Port 25 of `mailServer` is the firm's mail server, 26 the relay to partners. `why` is told when a mail does not arrive. */
+/**
+ * Port 25 of `mailServer` is the internal mail server, and port 26 is the outbound relay. `why` is reported if a
+ * message does not arrive.
+ */
 export function containerMail(
   network: ContainerNetwork,
   mailServer: NetworkHost,

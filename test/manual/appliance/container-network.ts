@@ -1,19 +1,19 @@
-/** A network of namespaces, joined by a bridge that leads nowhere else. Needs root. */
+/** Network namespaces joined by an isolated bridge. Needs root. */
 import { execFileSync } from 'node:child_process';
 
-/** RFC 5737. The router is where an engine has its bridge, and what a mapped port shows for a stranger. */
+/** RFC 5737. The router is the container runtime's bridge address, from which connections to a mapped port appear to come. */
 export const RANGE = '192.0.2.0/24';
 export const ROUTER = '192.0.2.1';
 
 export interface NetworkHost {
   readonly address: string;
-  /** Of its namespace. */
+  /** The path of its namespace. */
   readonly path: string;
 }
 
 export interface ContainerNetwork {
   readonly router: NetworkHost;
-  /** The same for the same name. */
+  /** Returns the same host for the same name. */
   host(name: string): NetworkHost;
   remove(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * The services of the compose file, run by Podman and runc with a store of their own. Every key of a service becomes options of
- * `podman run`, or is named here as not tried; any other one is an error.
+ * Runs the services of the compose file with Podman and runc, in a separate store. Each key of a service must either
+ * map to `podman run` options or be listed here as untested; any other key is an error.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -35,7 +35,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** As without a file `.env`. */
+/** Uses the defaults that apply without a `.env` file. */
 export function composeServices(): Record<string, Service> {
   const text = readFileSync(COMPOSE_FILE, 'utf8').replaceAll(/\$\{\w+:-([^}]*)\}/g, '$1');
   return parse(text, { merge: true }).services;
@@ -54,7 +54,7 @@ function optionsOf(service: Service): string[] {
   return [
     `--pull=${pull_policy}`,
     `--read-only=${read_only}`,
-    '--read-only-tmpfs=false', // As Docker: no /tmp, no /run.
+    '--read-only-tmpfs=false', // Like Docker, provide no /tmp or /run.
     ...cap_drop.map((one) => `--cap-drop=${one}`),
     ...security_opt.map((one) => `--security-opt=${one.replace(':', '=')}`),
     ...pairs('sysctl', sysctls),
@@ -62,7 +62,7 @@ function optionsOf(service: Service): string[] {
     ...volumes.map((one) => `--volume=${one}`),
     `--stop-timeout=${60 * Number(/^(\d+)m$/.exec(stop_grace_period)?.[1])}`,
     `--health-cmd=${healthcheck.test.slice(1).join(' ')}`,
-    '--health-interval=disable', // Its timer needs systemd; the test asks.
+    '--health-interval=disable', // The health check timer needs systemd, so the test runs the check itself.
     image,
   ];
 }
@@ -86,17 +86,17 @@ export function containerServices(network: ContainerNetwork) {
   ];
   return {
     podman,
-    /** The image of an OCI layout, under the name that the services ask for. */
+    /** Imports the image from an OCI layout under the name that the services use. */
     take(layout: string, tag: string): void {
-      symlinkSync(layout, join(folder, 'layout')); // Podman makes a name of the path, and few paths are names.
+      symlinkSync(layout, join(folder, 'layout')); // Podman derives an image name from the path, and most paths are not valid names.
       podman('tag', podman('pull', '--quiet', `oci:layout:${tag}`), Object.values(services)[0]!.image);
     },
-    /** A new container, on the volume that the service had. */
+    /** Creates a new container on the service's existing volume. */
     up: (name: string): string => podman('run', '--detach', '--replace', `--name=${name}`, ...runWords(name)),
-    /** As `docker compose run --rm`. */
+    /** Like `docker compose run --rm`. */
     runOnce: (name: string, ...command: string[]): Ended =>
       attempt(['run', '--rm', ...runWords(name), ...command]),
-    /** `command` is for the container's shell. */
+    /** `command` runs in the container's shell. */
     attempt: (name: string, command: string, input = ''): Ended =>
       attempt(['exec', '--interactive', name, 'sh', '-c', command], input),
     exec: (name: string, command: string): string => podman('exec', name, 'sh', '-c', command),

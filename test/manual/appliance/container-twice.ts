@@ -1,4 +1,4 @@
-/** Two builds of the container image, each with a Debian made anew. Run by hand: it takes minutes, and needs root. */
+/** Builds the container image twice, each time from a fresh Debian base. Run manually: it takes minutes and needs root. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ async function built(name: string): Promise<{ digest: string; sums: string }> {
   return { digest, sums: readFileSync(join(out, 'SHA256SUMS'), 'utf8') };
 }
 
-it('gives the same layout, archive, bill and provenance at another time, in another place and zone', async (test) => {
+it('builds the same layout, archive, SBOM and provenance at another time, path and time zone', async (test) => {
   const first = await built('first');
   process.env.TZ = 'Asia/Tokyo';
   process.umask(0o077);

@@ -1,6 +1,6 @@
 /**
- * The container image and its compose file, as docs/install/container.md tells an administrator to use them. Run by hand: it takes
- * minutes, and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl and Postfix's smtp-sink.
+ * Uses the container image and its compose file as docs/install/container.md describes. Run manually: it takes minutes
+ * and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl and Postfix's smtp-sink.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawnSync } from 'node:child_process';
@@ -16,7 +16,7 @@ import { containerMail, curl, WAIT_MS } from './container-mail.ts';
 import { containerNetwork, RANGE, ROUTER } from './container-network.ts';
 import { COMPOSE_FILE, composeServices, containerServices, type Ended } from './container-services.ts';
 
-/** Made once. */
+/** Built once and cached. */
 const DEBIAN = '.build/container-debian.tar';
 const [FIRST, SECOND, WITNESS] = Object.keys(composeServices()) as [string, string, string];
 
@@ -91,7 +91,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('has a compose file that Docker Compose reads', (test) => {
+  it('has a compose file that Docker Compose accepts', (test) => {
     const words = ['--file', COMPOSE_FILE, '--profile', 'cluster', 'config', '--services'];
     const compose = [['docker', 'compose'], ['docker-compose']].find(([program, ...first]) =>
       spawnSync(program!, [...first, 'version'], { encoding: 'utf8' }).stdout?.startsWith('Docker Compose'),
@@ -101,7 +101,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     assert.deepEqual(stdout.trim().split('\n').sort(), [FIRST, SECOND, WITNESS], stderr);
   });
 
-  it('starts as a try-out, not as root, without capabilities, and can write only its volume', async () => {
+  it('starts in demo mode, without root or capabilities, and can write only to its volume', async () => {
     services.up(FIRST);
     await becomes(FIRST, true);
     const status = exec(FIRST, 'cat /proc/1/status');
@@ -113,7 +113,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
       assert.match(send(network.router, FIRST, 'out', 'too early', port).stderr, /connect/);
   });
 
-  it('has a bill of all its packages inside and beside it, and their licences', () => {
+  it('has an SBOM of all packages inside and alongside it, and their licences', () => {
     const text = exec(FIRST, 'cat /usr/share/doc/sealgate/image.cdx.json');
     assert.equal(text, readFileSync(`${image.archive}.cdx.json`, 'utf8').trim());
     const listed = (JSON.parse(text) as Bill).components.map(({ name, version }) => `${name}\t${version}`);
@@ -129,7 +129,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     exec(FIRST, 'cd /usr/share/doc && test -s sealgate/copyright -a -s etcd-server/copyright');
   });
 
-  it('shows the first password on standard output, and lets it in through a mapped port', async () => {
+  it('prints the initial password on standard output and accepts it through a mapped port', async () => {
     const shown = (): string | undefined => /name admin, password (\S+)/.exec(services.logs(FIRST))?.[1];
     await until(
       () => shown() !== undefined,
@@ -151,12 +151,12 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     assert.match(ask(`${page}/trpc/setup.state`).stdout, /"tryOut":true/);
   });
 
-  it('lets no second container on its volume, and invites nobody to a try-out', () => {
+  it('refuses a second container on its volume, and issues no cluster invitation in demo mode', () => {
     assert.match(services.runOnce(FIRST).stderr, /Another container is using this volume/);
     assert.match(attempt(FIRST, 'sealgate-container invite gateway').stderr, /is in demo mode/);
   });
 
-  it('refuses a set-up in which the port mapping counts as inside', () => {
+  it('rejects a setup in which mapped ports would count as internal', () => {
     for (const peers of [RANGE, ROUTER, network.host(FIRST).address]) {
       const { status, stdout, stderr } = setUp(peers);
       assert.equal(status, 1);
@@ -164,7 +164,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     }
   });
 
-  it('is set up by the answers of the wizard, and takes mail both ways', async () => {
+  it('is configured by the setup wizard and accepts mail in both directions', async () => {
     const { status, stdout, stderr } = setUp(mailServer.address);
     assert.equal(status, 0, stdout + stderr);
     exec(FIRST, 'sealgate domains recipients firm.example none --reason test');
@@ -178,14 +178,14 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     assert.equal(curl(network.router, '--fail', list).status, 0);
   });
 
-  it('is not healthy while it accepts no mail', async () => {
+  it('is unhealthy while it does not accept mail', async () => {
     exec(FIRST, 'sealgate system level stopped --reason test');
     await becomes(FIRST, false);
     exec(FIRST, 'sealgate system level running --reason test');
     await becomes(FIRST, true);
   });
 
-  it('keeps its data in a new container, from the archive; also after a kill', async () => {
+  it('keeps its data in a new container loaded from the archive, even after a kill', async () => {
     assert.equal(services.stop(FIRST), 0);
     podman('rmi', '--force', '--all');
     podman('load', '--quiet', '--input', image.archive);
@@ -211,7 +211,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     await signs(FIRST, 'again');
   });
 
-  it('waits for an invitation as second gateway and as witness, and takes only its own', async () => {
+  it('waits for an invitation as a second gateway or a witness, and accepts only its own', async () => {
     for (const name of [SECOND, WITNESS]) {
       services.up(name);
       await until(
@@ -227,7 +227,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     services.up(WITNESS);
   });
 
-  it('forms a cluster by two invitations', async () => {
+  it('forms a cluster with two invitations', async () => {
     for (const [role, name] of Object.entries({ gateway: SECOND, witness: WITNESS })) {
       const { status, stderr } = invite(role, name);
       assert.equal(status, 0, stderr);
@@ -239,7 +239,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     await signs(SECOND, 'by the second');
   });
 
-  it('ends its etcd in order, and the other gateway goes on with mail and changes', async () => {
+  it('shuts etcd down cleanly while the other gateway keeps handling mail and changes', async () => {
     assert.equal(services.stop(FIRST), 0);
     const { stdout } = services.runOnce(FIRST, 'sh', '-c', 'tail -n 5 data/etcd/*/etcd.log');
     assert.match(stdout, /closed etcd server/);
@@ -248,12 +248,12 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     await signs(SECOND, 'alone');
   });
 
-  it('is not healthy as a witness without a majority', async () => {
+  it('is unhealthy as a witness without a quorum', async () => {
     podman('kill', SECOND);
     await becomes(WITNESS, false);
   });
 
-  it('is a cluster again when all come back, however they ended', async () => {
+  it('forms the cluster again when all members return, however they stopped', async () => {
     assert.equal(services.stop(WITNESS), 0);
     for (const name of [FIRST, SECOND, WITNESS]) services.up(name);
     for (const name of [FIRST, SECOND, WITNESS]) await becomes(name, true);

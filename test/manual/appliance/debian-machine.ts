@@ -1,4 +1,4 @@
-/** A Debian of its own, started by its own systemd in a container without a network (systemd-nspawn). Needs root. */
+/** A separate Debian system, booted by its own systemd in a container without a network (systemd-nspawn). Needs root. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,10 +13,10 @@ const PACKAGES = [
   ...['etcd-server', 'iproute2', 'curl', 'openssl', 'softhsm2'],
 ];
 const START_MS = 120_000;
-/** Not that of the tests: what it names lies on this machine. */
+/** Not the tests' environment, whose paths refer to the host. */
 const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
 
-/** Machines that begin in one control group would share those of their services, and end each other's processes. */
+/** Machines started in the same control group would share their services' groups and kill each other's processes. */
 const groupsOf = (folder: string): string[] =>
   ['', 'systemd', 'unified']
     .map((name) => join('/sys/fs/cgroup', name))
@@ -27,15 +27,15 @@ const IN_GROUPS =
 
 export interface DebianMachine {
   readonly folder: string;
-  /** What a command prints there; throws with its errors when it fails. */
+  /** Returns the command's output on the machine. Throws with its error output if it fails. */
   run(command: string): string;
   start(command: string): { output(): Promise<string> };
-  /** Off and on again, by its own systemd. */
+  /** Reboots through the machine's own systemd. */
   reboot(): Promise<void>;
   remove(): Promise<void>;
 }
 
-/** Made once from Debian's packages, then unpacked for each run. */
+/** Built once from Debian's packages, then unpacked for each run. */
 function baseSystem(more: readonly string[]): string {
   const packages = [...PACKAGES, ...more].join(',');
   const base = `.build/debian-${createHash('sha256').update(packages).digest('hex').slice(0, 8)}.tar`;
@@ -54,9 +54,9 @@ function baseSystem(more: readonly string[]): string {
 }
 
 interface MachineOptions {
-  /** A namespace that it shares with other machines, as `/run/netns/NAME`. */
+  /** A network namespace shared with other machines, as `/run/netns/NAME`. */
   readonly network?: string;
-  /** Further packages of Debian. */
+  /** Additional Debian packages. */
   readonly more?: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** The life of the Debian package on a Debian that its own systemd starts. Needs root, mmdebstrap and systemd-container. */
+/** The lifecycle of the Debian package on a Debian system booted by systemd. Needs root, mmdebstrap and systemd-container. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
   let gateway: InstalledGateway;
   let [released, present] = ['', ''];
   const run = (command: string): string => gateway.run(command);
-  /** That many more have left. */
+  /** Waits until more messages have been delivered. */
   async function mailsGoOn(): Promise<void> {
     const count = 'cat /root/stop.begun';
     const goal = Number(run(count)) + 10;
@@ -36,7 +36,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.remove();
   });
 
-  it('takes the place of the last release while mail flows, and loses none', async () => {
+  it('upgrades the last release while mail flows, without losing any', async () => {
     gateway.install(released);
     gateway.write('etc/sealgate/sealgate.yaml', `node: gateway-1\n${REAL_MAIL}`);
     run('systemctl restart sealgate');
@@ -50,7 +50,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     assert.equal(run('stat -c %U /var/lib/sealgate/keys/*').split('\n')[0], 'sealgate-keys');
   });
 
-  it('is not replaced by an older version, which may not read its data, and runs on', async () => {
+  it('refuses a downgrade to a version that may not read its data, and keeps running', async () => {
     assert.throws(
       () => gateway.install(released),
       ({ stdout }) => /newer than/.test(stdout),
@@ -58,7 +58,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
   });
 
-  it('takes the place of itself while mail flows, with a service for each process before and after', async () => {
+  it('upgrades itself while mail flows, with one service per process before and after', async () => {
     const mails = await gateway.mailFlows(OUTSIDE);
     gateway.install(present);
     await gateway.ready();
@@ -66,18 +66,18 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     assertNoneLost(await mails.end());
   });
 
-  it('comes back with the machine, whose end has killed nothing', async () => {
+  it('shuts down cleanly with the machine and starts again at boot', async () => {
     await gateway.reboot();
     await gateway.ready();
     assert.doesNotMatch(gateway.journal(), /did not stop in time|timed out|process ended/);
   });
 
-  it('takes no mail while its disk is full, also across a restart, and goes on by itself', async () => {
+  it('accepts no mail while its disk is full, even across a restart, and recovers automatically', async () => {
     const [disk, data] = ['disk.ext4', 'var/lib/sealgate'].map((path) => join(gateway.folder, path));
     run('systemctl stop sealgate; mv /var/lib/sealgate /root/data; mkdir /var/lib/sealgate');
     execFileSync('mke2fs', ['-q', '-t', 'ext4', '-m', '0', disk, '400M']);
     execFileSync('mount', ['-o', 'loop', disk, data]);
-    // Without owners and ACLs, as people copy.
+    // A typical copy, which loses owners and ACLs.
     execFileSync('cp', ['-r', `${gateway.folder}/root/data/.`, data]);
     await gateway.reboot();
     await gateway.ready();
@@ -95,7 +95,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     assertNoneLost(await mails.end());
   });
 
-  it('leaves keys and mails when it is removed, and when it is purged unless somebody says so', async () => {
+  it('keeps keys and messages when it is removed, and when it is purged unless told otherwise', async () => {
     run('dpkg -r sealgate');
     assert.equal(run(`systemctl list-units --state=active --no-legend 'sealgate*'`), '');
     run('test -e /var/lib/sealgate/ledger/head');

@@ -1,4 +1,4 @@
-/** A virtual machine that boots a copy of the disk image (QEMU). It reaches nothing; ports of the loopback lead into it. */
+/** A QEMU virtual machine that boots a copy of the disk image. It has no outbound access; loopback ports are forwarded into it. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs';
@@ -11,32 +11,32 @@ import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 
 export const DISK_BYTES = 8 * 2 ** 30;
-/** Under emulation, on a machine that is busy. */
+/** Allows for emulation on a busy machine. */
 export const PATIENCE_MS = 1_800_000;
 const OVMF = '/usr/share/OVMF';
 
 interface Hardware {
-  /** UEFI is with Secure Boot, and trusts Microsoft's keys only. */
+  /** UEFI has Secure Boot enabled and trusts only Microsoft's keys. */
   readonly firmware: 'bios' | 'uefi';
-  /** The card has a link, but no packet gets through until `plugIn`: so DHCP does not answer. */
+  /** The network card has a link, but passes no packets until `plugIn`, so DHCP gets no answer. */
   readonly isCutOff?: boolean;
 }
 
 export interface VirtualMachine {
-  /** Waits for it on the serial console, behind what was found before. */
+  /** Waits for the pattern on the serial console, after the previous match. */
   sees(pattern: RegExp): Promise<RegExpExecArray>;
   type(line: string): void;
-  /** The port of the loopback that leads to this one of the guest. */
+  /** Returns a loopback port that is forwarded to this guest port. */
   forward(address: string, port: number): Promise<number>;
   plugIn(): Promise<void>;
-  /** Writes the screen as PNG. */
+  /** Saves a screenshot as PNG. */
   photograph(file: string): Promise<void>;
   remove(): Promise<void>;
 }
 
 /**
- * Under emulation the guest's clock counts instructions, so that its time limits hold however busy this machine is. The processor is
- * one for which Linux needs no page table isolation, which is slow to emulate.
+ * Under emulation the guest's clock counts instructions, so its timeouts are independent of the host's load. The CPU
+ * model is one for which Linux needs no page table isolation, which is slow to emulate.
  */
 function processor(): string[] {
   if (existsSync('/dev/kvm') && /\b(?:vmx|svm)\b/.test(readFileSync('/proc/cpuinfo', 'utf8')))
@@ -60,7 +60,7 @@ function wordsFor(folder: string, { firmware, isCutOff }: Hardware): string[] {
     ...processor(),
     ...['-m', '3072', '-display', 'none', '-device', 'virtio-rng-pci'],
     ...['-serial', 'stdio', '-qmp', `unix:${folder}/qmp,server=on,wait=off`],
-    // Two kinds of disk and card, too.
+    // Also covers two kinds of disk and network card.
     ...[
       '-drive',
       `format=raw,cache=unsafe,if=${firmware === 'uefi' ? 'virtio' : 'ide'},file=${folder}/disk.raw`,
@@ -72,7 +72,7 @@ function wordsFor(folder: string, { firmware, isCutOff }: Hardware): string[] {
   ];
 }
 
-/** One command of the QEMU Machine Protocol. */
+/** Sends one QEMU Machine Protocol command. */
 async function tell(folder: string, execute: string, given: object): Promise<unknown> {
   const socket = connect(join(folder, 'qmp'));
   await once(socket, 'connect');

@@ -1,8 +1,9 @@
 /**
- * The disk image in QEMU, as its owner meets it. Run by hand: it takes minutes, and needs root, the tools of
- * docs/install/disk-image.md, qemu-system-x86, ovmf and Chromium.
+ * Boots the disk image in QEMU and uses it as its owner would. Run manually: it takes minutes and needs root, the tools
+ * listed in docs/install/disk-image.md, qemu-system-x86, ovmf and Chromium.
  *
- * SEALGATE_TEST_IMAGE: an image that is built already. SEALGATE_TEST_SCREENSHOTS: a folder for pictures. SHOW_CONSOLE=1.
+ * SEALGATE_TEST_IMAGE names a prebuilt image, and SEALGATE_TEST_SCREENSHOTS a folder for screenshots. SHOW_CONSOLE=1
+ * prints the console.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -24,7 +25,7 @@ const PAGE =
 const ROOT_AT = 128 * 2 ** 20;
 
 const image = process.env.SEALGATE_TEST_IMAGE ?? (await buildDiskImage({ quick: true }));
-/** Of every machine: no two may have one in common. */
+/** The secrets of all machines; no two machines may share one. */
 const secrets: string[] = [];
 
 async function screenOf(machine: VirtualMachine) {
@@ -72,7 +73,7 @@ async function logIn(machine: VirtualMachine, password: string): Promise<void> {
   await answer(machine, /root@sealgate:~# /, 'export TERM=dumb SYSTEMD_PAGER=; stty cols 1000');
 }
 
-/** In the shell of `logIn`: what it prints. Throws when it fails. */
+/** Runs a command in the shell opened by `logIn` and returns its output. Throws if it fails. */
 async function run(machine: VirtualMachine, command: string): Promise<string> {
   machine.type(`echo BEGIN$((1+1)); ${command}; echo END$?`);
   const [, said = '', code] = await machine.sees(/BEGIN2\n([\s\S]*?)END(\d+)\n/);
@@ -90,7 +91,7 @@ describe('the disk image', () => {
   const names = (folder: string): string[] =>
     [...inside(`ls -p ${folder}`).matchAll(/^(?:\/\d+){4}\/([^/.][^/]*)/gm)].map(([, name]) => name!);
 
-  it('has no password, key, machine id or data', () => {
+  it('contains no password, key, machine ID or data', () => {
     const accounts = inside('cat /etc/shadow').trim().split('\n');
     assert.ok(accounts.some((line) => line.startsWith('root:*:')));
     assert.deepEqual(
@@ -107,13 +108,13 @@ describe('the disk image', () => {
     assert.ok(!names('/var/lib/systemd').some((name) => /seed|secret/.test(name)));
   });
 
-  it('takes updates from Debian, by no proxy', () => {
+  it('gets updates directly from Debian, without a proxy', () => {
     assert.match(inside('cat /etc/apt/sources.list'), /deb\.debian\.org\/debian-security \w+-security/);
     for (const name of names('/etc/apt/apt.conf.d'))
       assert.doesNotMatch(inside(`cat /etc/apt/apt.conf.d/${name}`), /Acquire/i);
   });
 
-  it('has its bill of materials inside and beside it', () => {
+  it('has its SBOM inside and alongside it', () => {
     const beside = readFileSync(image.replace(/\.raw$/, '.cdx.json'), 'utf8');
     assert.equal(inside('cat /usr/share/doc/sealgate-disk-image/sbom.cdx.json'), beside);
     for (const part of [
@@ -137,7 +138,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
   });
   after(() => Promise.all([machine.remove(), browser?.dispose()]));
 
-  it('asks nothing, and shows address, fingerprint and first password', async () => {
+  it('asks no questions and shows its address, fingerprint and initial password', async () => {
     first = await screenOf(machine);
     assert.ok(first.password);
     secrets.push(first.password, first.fingerprint);
@@ -146,7 +147,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     if (SCREENSHOTS) await machine.photograph(resolve(SCREENSHOTS, 'first-boot.png'));
   });
 
-  it('leads to the wizard, by a password of the operator; then the first one is off the screen', async () => {
+  it('leads to the wizard after a password change, and then hides the initial password', async () => {
     browser = await testBrowser();
     const page = await signIn(browser, port, first.password!);
     await page.locator('input[autocomplete=current-password]').fill(first.password!);
@@ -159,7 +160,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     assert.deepEqual(await screenOf(machine), { ...first, password: null });
   });
 
-  it('gives its owner a shell, on a disk that has grown', async () => {
+  it('gives its owner a shell and has grown to fill the disk', async () => {
     await setRootPassword(machine, root);
     await logIn(machine, root);
     assert.ok(Number(await run(machine, 'findmnt -bno SIZE /')) > DISK_BYTES * 0.9);
@@ -177,7 +178,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     assert.match(machineId, /^[\da-f]{32}$/);
   });
 
-  it('opens SSH for a key, and for no password', async (test) => {
+  it('allows SSH with a key but not with a password', async (test) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-ssh-'));
     test.after(() => rmSync(folder, { recursive: true }));
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
@@ -208,7 +209,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     assert.match(said, /^passwordauthentication no$/m);
   });
 
-  it('is the same gateway after the set-up, an update of its boot loader and a reboot', async () => {
+  it('is the same gateway after setup, a boot loader update and a reboot', async () => {
     const answers =
       '{hostname: gateway.firm.example, domains: [firm.example], authority: {kind: own, organization: Firm, country: NL, crlUrl: "http://gateway.firm.example/crl/internal.crl"}}';
     await run(machine, `echo '${answers}' > answers.yaml && sealgate setup answer answers.yaml`);
@@ -237,7 +238,7 @@ describe('a machine with BIOS and without DHCP', () => {
   });
   after(() => machine.remove());
 
-  it('asks for the network, and again after a wrong answer', async () => {
+  it('prompts for the network settings, and again after invalid input', async () => {
     await machine.sees(/did not get an address from DHCP/);
     await answer(machine, /Address \(.*: /, '10.0.2.500/24');
     await answer(machine, /Type an IPv4 address[\s\S]*Address \(.*: /, '10.0.2.50/24');
@@ -254,7 +255,7 @@ describe('a machine with BIOS and without DHCP', () => {
     assert.ok(first.password && !secrets.includes(first.password) && !secrets.includes(first.fingerprint));
   });
 
-  it('is locked on both consoles by a password for root', async () => {
+  it('locks both consoles once root has a password', async () => {
     const root = randomBytes(8).toString('hex');
     await setRootPassword(machine, root);
     machine.type('n');
@@ -269,7 +270,7 @@ describe('a machine with BIOS and without DHCP', () => {
       assert.ok(screen.includes(part), screen);
   });
 
-  it('keeps address and first password over a reboot', async () => {
+  it('keeps its address and initial password across a reboot', async () => {
     machine.type('reboot');
     await machine.sees(/GNU GRUB/);
     assert.deepEqual(await screenOf(machine), first);

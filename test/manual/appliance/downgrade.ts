@@ -1,4 +1,4 @@
-/** The package of the last release under systemd, and the way back to an older package. Needs root. */
+/** The last release's package under systemd, and downgrades to an older package. Needs root. */
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ describe('an older package', { timeout: 3_600_000 }, () => {
   });
   after(() => machine?.remove());
 
-  it('of the last release starts, with its page', async () => {
+  it('from the last release starts and serves its admin UI', async () => {
     install('released');
     await ready();
     assert.match(run('curl --silent --fail http://127.0.0.1:8080/'), /<script/);
@@ -50,7 +50,7 @@ describe('an older package', { timeout: 3_600_000 }, () => {
     assert.match(run('dpkg --status sealgate'), /^Status: install ok installed$/m);
   });
 
-  it('is taken when it has the same program', async () => {
+  it('is accepted if it contains the same program', async () => {
     install('today');
     await ready();
     assert.ok(run('sealgate status --json').includes(`"${version}"`));

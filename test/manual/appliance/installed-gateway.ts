@@ -1,4 +1,4 @@
-/** A Debian machine with a package of Sealgate at hand, and what the tests do there again and again. */
+/** A Debian machine with a Sealgate package, and helpers for the tests that run on it. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../support/gateway/until.ts';
@@ -6,7 +6,7 @@ import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WAIT_MS = 180_000;
 const SINK = 2600;
-/** Real mail, not the try-out: what comes in for firm.example goes to the mail server beside it. */
+/** Production settings instead of demo mode: incoming mail for firm.example goes to the mail server on the same machine. */
 export const REAL_MAIL = `hostname: gateway.example.org
 data: /var/lib/sealgate
 send:
@@ -15,7 +15,7 @@ send:
     - {domain: firm.example, host: 127.0.0.1, port: ${SINK}, tls: none}
 `;
 
-/** Of mail-beside.mjs. */
+/** The output of mail-beside.mjs. */
 export interface MailCounts {
   readonly accepted: number;
   readonly arrived: number;
@@ -27,15 +27,15 @@ export interface MailCounts {
 export interface InstalledGateway extends DebianMachine {
   install(file: string): string;
   write(path: string, text: string): void;
-  /** Of all its services. */
+  /** The journal of all its services. */
   journal(): string;
-  /** Until the command prints this. */
+  /** Waits until the command prints this. */
   says(command: string, wanted: RegExp): Promise<void>;
-  /** All processes answer. */
+  /** Waits until all processes respond. */
   ready(): Promise<void>;
   restart(settings?: string): Promise<void>;
   pidOf(service: string): string;
-  /** Mail comes in at this port until `end`. */
+  /** Sends mail to this port until `end` is called. */
   mailFlows(port: number): Promise<{ end(): Promise<MailCounts> }>;
 }
 
@@ -75,7 +75,7 @@ export async function installedGateway(
     pidOf: (service) => run(`systemctl show -P MainPID ${service}`).trim(),
     async mailFlows(port) {
       copyFileSync('test/manual/appliance/mail-beside.mjs', join(folder, 'root/mail-beside.mjs'));
-      // A copy: an upgrade replaces that of the package.
+      // Use a copy, because an upgrade replaces the package's own.
       run(
         'rm -f /root/stop /root/stop.begun; cp /usr/lib/sealgate/node_modules/node-linux-*/bin/node /root/node',
       );

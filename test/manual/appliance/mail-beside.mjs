@@ -1,7 +1,7 @@
 /**
- * Runs on the tried machine, with the packages that Sealgate brought: a mail server that takes what arrives, and a sender that
- * tries each mail until it is accepted, as mail servers do. Ends when the file `stop` is there, and prints what became of them.
- * `stop.begun` has the number that were accepted so far.
+ * Runs on the machine under test, using Sealgate's own npm packages: a mail server that accepts everything, and a
+ * sender that retries each message until it is accepted. It exits when the file `stop` exists and prints what happened
+ * to the messages. `stop.begun` holds the number accepted so far.
  */
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

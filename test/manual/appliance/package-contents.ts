@@ -1,4 +1,4 @@
-/** What is in the package, by Debian's own tools and real shells. Needs lintian, groff, zsh and fish; no root. */
+/** Checks the contents of the package with Debian's own tools and real shells. Needs lintian, groff, zsh and fish, but not root. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -26,17 +26,17 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   });
   after(() => rmSync(root, { recursive: true, force: true }));
 
-  it('are as md5sums says', () => {
+  it('match md5sums', () => {
     run('md5sum', '--check', '--quiet', 'DEBIAN/md5sums');
   });
 
-  it('are not built again for the same clean commit', (t) => {
+  it('are not rebuilt for the same clean commit', (t) => {
     if (file.includes('.dirty')) return t.skip('the checkout has changes');
     const { mtimeMs } = statSync(file);
     assert.equal(statSync(debianPackage({ quick: true })).mtimeMs, mtimeMs);
   });
 
-  it('are what the bill of materials says', () => {
+  it('match the SBOM', () => {
     const { components, dependencies, metadata } = installedBill(root);
     const paths = components.flatMap(({ properties = [] }) => properties.map(({ value }) => value));
     assert.deepEqual(
@@ -62,7 +62,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
       );
   });
 
-  it('let every npm package of the program load', () => {
+  it("include everything that the program's npm packages need to load", () => {
     const { dependencies } = JSON.parse(readFileSync(join(program, 'package.json'), 'utf8'));
     const names = [
       ...Object.keys(dependencies).filter((name) => !name.startsWith('@fontsource/')),
@@ -71,7 +71,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
     evaluate(`for (const name of ${JSON.stringify(names)}) await import(name)`);
   });
 
-  it('have every font that a PDF can ask for', () => {
+  it('include every font that a PDF can use', () => {
     copyFileSync('node/formats/pdf/text/typeface.ts', join(program, 'fonts.ts'));
     const readable = (catalogue: string): string => `
       import { globSync, readFileSync } from 'node:fs';
@@ -87,7 +87,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
     assert.equal(evaluate(readable('./fonts.ts')), inCheckout);
   });
 
-  it('have a manual page that groff sets without a warning', () => {
+  it('include a manual page that groff formats without warnings', () => {
     const input = gunzipSync(readFileSync(join(root, 'usr/share/man/man1/sealgate.1.gz')));
     const { stdout, stderr } = spawnSync('groff', ['-man', '-ww', '-Tutf8', '-P-cbou'], {
       input,
@@ -119,7 +119,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
     assert.match(run('timeout', '120', 'zsh', '-fc', script), /<cluster join --json>/);
   });
 
-  it('give lintian no error and no warning', () => {
+  it('pass lintian without errors or warnings', () => {
     const { status, stdout } = spawnSync('lintian', ['--fail-on', 'error,warning', file], {
       encoding: 'utf8',
     });

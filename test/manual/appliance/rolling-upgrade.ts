@@ -1,6 +1,6 @@
 /**
- * `sealgate cluster upgrade` with real packages on three Debian machines under systemd, while mail flows to all of them. Run by hand:
- * it takes many minutes, and needs root, mmdebstrap and systemd-container.
+ * `sealgate cluster upgrade` with real packages on three Debian machines under systemd, while mail flows to all of
+ * them. Run manually: it takes many minutes and needs root, mmdebstrap and systemd-container.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -19,7 +19,7 @@ import type { MailFlow } from './child-mail-flow.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WITHIN_MS = 600_000;
-const ASK_MS = 3000; // Each question starts a program, on processors that three gateways need.
+const ASK_MS = 3000; // Each poll starts a process, which competes with three gateways for CPU.
 const SINK = 2600;
 const NETWORK = `sealgate-upgrade-${process.pid}`;
 const FOLDER = 'var/cache/sealgate-upgrade';
@@ -57,7 +57,7 @@ const installed = (): string[] =>
   machines.map(({ run }) => run('dpkg-query --show sealgate | cut -f 2').trim());
 const running = (): string[] =>
   asked<UpgradeStatus>(1, 'cluster upgrade').gateways.map(({ version }) => version);
-/** What the command prints, and its exit code. */
+/** Returns the command's output and its exit code. */
 const upgrade = (index: number, words: string): Promise<string> =>
   machines[index]!.start(`sealgate cluster upgrade ${words} 2>&1; echo exit $?`).output();
 
@@ -79,7 +79,7 @@ async function addMachine(version: string): Promise<void> {
   writeFileSync(join(machine.folder, 'etc/sealgate/sealgate.yaml'), settingsOf(index));
 }
 
-/** A real package in which one file has other contents. */
+/** A real package with one file replaced. */
 function broken(version: string, path: string, contents: string): string {
   const tree = join(scratch, version);
   execFileSync('dpkg-deb', ['--raw-extract', packageOf('0.1.2'), tree]);
@@ -89,7 +89,7 @@ function broken(version: string, path: string, contents: string): string {
   return `${tree}.deb`;
 }
 
-/** No mail is refused for good, lost or doubled while this is done, and every gateway gets some. */
+/** Asserts that no message is rejected, lost or duplicated during `doing`, and that every gateway receives some. */
 async function withMail(t: TestContext, doing: () => Promise<void>): Promise<void> {
   const ports = [SINK, ...machines.map((_, index) => portOf(index))].map(String);
   const words = [
@@ -118,7 +118,7 @@ async function headsAreEqual(): Promise<void> {
   });
 }
 
-describe('the upgrade by command', { timeout: 3_600_000 }, () => {
+describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
   before(async () => {
     for (const version of ['0.1.1', '0.1.2', '0.1.3', '0.1.5'])
       packages.set(version, buildPackage({ version, quick: true, out: scratch }));
@@ -135,7 +135,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     rmSync(scratch, { recursive: true });
   });
 
-  it('installs nothing until the owner of the machine allows it, and then for `web` alone', async () => {
+  it("installs nothing until the machine's owner allows it, and then only at the request of `web`", async () => {
     offer(packageOf('0.1.2'));
     await says(0, 'sealgate cluster upgrade --dry-run', /available: no newer version/);
     on(0, 'systemctl enable --now sealgate-upgrade.socket');
@@ -143,7 +143,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     assert.equal(on(0, 'stat -c "%U %a" /run/sealgate-upgrade.sock').trim(), 'sealgate-web 600');
   });
 
-  it('upgrades a gateway on its own, and keeps its settings', async (t) => {
+  it('upgrades a standalone gateway and keeps its settings', async (t) => {
     await withMail(t, async () =>
       assert.match(await upgrade(0, '0.1.2 --reason alone'), /is complete\nexit 0/),
     );
@@ -154,7 +154,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     );
   });
 
-  it('(three gateways become a cluster)', async () => {
+  it('(setup: three gateways form a cluster)', async () => {
     on(0, 'sealgate cluster init --reason "test"');
     for (const index of [1, 2]) {
       await addMachine('0.1.2');
@@ -167,7 +167,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     );
   });
 
-  it('goes through the cluster, from the folder and from a source of apt, also past the gateway at which it was begun', async (t) => {
+  it('upgrades the whole cluster from a folder and from an apt source, including the gateway that started it', async (t) => {
     const file = packageOf('0.1.3');
     offer(file, FOLDER, machines.slice(0, 2));
     await says(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
@@ -189,7 +189,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     assert.match(on(2, 'sealgate audit --kind UpgradeBegun'), /cli.*the new release/);
   });
 
-  it('stops at the first gateway when the package cannot be installed; called off, that one accepts mail again', async (t) => {
+  it('stops at the first gateway if the package cannot be installed, which accepts mail again after cancelling', async (t) => {
     offer(broken('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
     await says(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
     await withMail(t, async () => {
@@ -205,7 +205,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     assert.deepEqual(installed(), ['0.1.3', '0.1.3', '0.1.3']);
   });
 
-  it('leads where it cannot install, and leaves a drained gateway drained', async (t) => {
+  it('guides a manual upgrade where it cannot install, and leaves a drained gateway drained', async (t) => {
     const file = packageOf('0.1.5');
     offer(file);
     on(1, 'systemctl disable --now sealgate-upgrade.socket');
@@ -227,7 +227,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     await headsAreEqual();
   });
 
-  it('stops at a gateway that does not come back, and the others go on with the mail', async (t) => {
+  it('stops at a gateway that does not come back, while the others keep handling mail', async (t) => {
     offer(broken('0.1.6', 'usr/lib/sealgate/dist/main.js', 'process.exit(1);\n'));
     await withMail(t, async () => {
       const said = await upgrade(1, '0.1.6 --minutes 1 --reason "does not start"');

@@ -1,5 +1,6 @@
 /**
- * `npm run appliance -- [NAME…]`: the tests that need root, a whole machine or many minutes, one after the other. Without a name, all.
+ * `npm run appliance -- [NAME…]` runs the tests that need root, a whole machine or many minutes, one at a time. The
+ * default is all of them.
  */
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The last commit is built twice, in clones that differ in all that a build must not depend on. Takes minutes. */
+/** Builds the last commit twice, in clones that differ in everything that a build must not depend on. Takes minutes. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -11,7 +11,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 function build(place: string, umask: string, env: Record<string, string>): string {
   const clone = join(folder, place);
   mkdirSync(clone, { recursive: true });
-  // The script itself needs packages. What it packs, it installs anew.
+  // The build script itself needs packages. Those that it ships are installed afresh.
   const steps = `umask ${umask} && git clone -q "$0" . && cp -al "$0/node_modules" . && exec "$1" deploy/debian/make-package.ts`;
   const said = execFileSync('sh', ['-c', steps, process.cwd(), process.execPath], {
     cwd: clone,
@@ -22,14 +22,14 @@ function build(place: string, umask: string, env: Record<string, string>): strin
   return said.trim().split('\n').at(-1)!;
 }
 
-/** The files that differ, for the message. */
+/** The files that differ, for the failure message. */
 function difference(packages: readonly string[]): string {
   for (const [index, file] of packages.entries())
     execFileSync('dpkg-deb', ['-R', file, join(folder, `${index}`)]);
   return spawnSync('diff', ['-rq', '0', '1'], { cwd: folder, encoding: 'utf8' }).stdout;
 }
 
-it('the package, its bill of materials and its provenance are the same twice', {
+it('the package, its SBOM and its provenance are reproducible', {
   timeout: 3_600_000,
 }, (t) => {
   const packages = [

@@ -1,11 +1,11 @@
-/** The gateway's work, where each process is a service of systemd with a user of its own. Needs root, mmdebstrap and systemd-container. */
+/** The gateway with each process running as a systemd service under its own user. Needs root, mmdebstrap and systemd-container. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const EXPOSURE_MAX = 2;
-/** Root, since it installs packages. */
+/** Runs as root, because it installs packages. */
 const WITHOUT_SANDBOX = 'sealgate-upgrade@.service';
 const WHY = '--reason test';
 const NEW_CERTIFICATE = (name: string): string =>
@@ -26,7 +26,7 @@ publish: {address: 127.0.0.1, port: 446, tls: own-ca}
 logs: {syslog: 'udp://127.0.0.1:5514'}
 `;
 
-/** The lines of docs/guides/hsm.md. */
+/** The lines from docs/guides/hsm.md. */
 const FOR_SOFTHSM = `[Service]
 LoadCredentialEncrypted=hsm-pin:/etc/sealgate/hsm-pin.cred
 SupplementaryGroups=softhsm
@@ -51,7 +51,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
   after(() => gateway?.remove());
 
-  it('start with the installation, as a try-out that only the machine itself reaches', async () => {
+  it('start on installation, in demo mode and reachable only from the machine itself', async () => {
     await gateway.ready();
     await gateway.says(`journalctl -u sealgate-web --grep 'First sign-in'`, /name admin, password/);
     assert.match(run('cat /proc/net/tcp'), /0100007F:1F90 /);
@@ -60,7 +60,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says('sealgate try-out | grep -c partner.example', /^2$/m);
   });
 
-  it('are kept apart from the machine', () => {
+  it('are isolated from the machine', () => {
     const units = run('cd /usr/lib/systemd/system; ls -d sealgate*.service').trim().split('\n');
     const exposures = units
       .filter((unit) => unit !== WITHOUT_SANDBOX)
@@ -76,7 +76,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     );
   });
 
-  it('are kept apart from each other', () => {
+  it('are isolated from each other', () => {
     const names = ['ledger', 'keys', 'send', 'protect', 'fetch', 'validate', 'web', 'receive'];
     for (const name of names)
       assert.equal(run(`stat -c %U /proc/${gateway.pidOf(`sealgate-${name}`)}`).trim(), `sealgate-${name}`);
@@ -95,7 +95,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
       );
   });
 
-  it('come back after a kill, and one that hangs can be restarted', async () => {
+  it('restart after a kill, and can be restarted when they hang', async () => {
     run('systemctl kill --signal=KILL sealgate-keys');
     await gateway.ready();
     const hung = gateway.pidOf('sealgate-fetch');
@@ -111,7 +111,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
   });
 
-  it('change their own settings, and put back those that do not work', async () => {
+  it('change their own settings, and roll back settings that do not work', async () => {
     run(`sealgate config set send.mtaSts false ${WHY}`);
     assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
     await gateway.ready();
@@ -121,17 +121,17 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /2525/);
   });
 
-  it('refuse to start with a typo in the settings, and say where it is', async () => {
+  it('refuse to start with a typo in the settings, and report its location', async () => {
     run('cp /etc/sealgate/sealgate.yaml /root; echo "hostnme: x.example" >>/etc/sealgate/sealgate.yaml');
     assert.throws(() => run('systemctl restart sealgate'));
     assert.match(run('journalctl -u sealgate -p err'), /sealgate\.yaml:\d+.*hostnme/);
     run('cp /root/sealgate.yaml /etc/sealgate; systemctl start sealgate');
-    assert.match(run('sealgate status'), /accepts changes/); // At once.
+    assert.match(run('sealgate status'), /accepts changes/); // Immediately.
     run('systemctl restart sealgate-web');
     await gateway.ready();
   });
 
-  it('do not call themselves ready while a port is taken, and are once it is free', async () => {
+  it('report ready only once their port is free', async () => {
     const holder = `require('net').createServer().listen(2525, '127.0.0.1', () => console.log('holds'))`;
     run('systemctl stop sealgate');
     run(`systemd-run -u holder /usr/lib/sealgate/node_modules/node-linux-*/bin/node -e "${holder}"`);
@@ -145,7 +145,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
   });
 
-  it('change the name of the machine once that is enabled, and undo what nobody keeps', async () => {
+  it('change the host name once that is enabled, and revert an unconfirmed change', async () => {
     const before = run('cat /etc/hostname').trim();
     const trial = `sealgate network try --hostname tried ${WHY}`;
     assert.throws(() => run(trial));
@@ -158,7 +158,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says('cat /etc/hostname', new RegExp(`^${before}$`, 'm'));
   });
 
-  it('serve ports 25 and 443 with a key that only root could read, and get the PIN as a credential', async () => {
+  it('serve ports 25 and 443 with a key that only root can read, and get the PIN as a credential', async () => {
     run(`cd /etc/sealgate; ${NEW_CERTIFICATE('page')}`);
     run('printf 123456 | systemd-creds encrypt --name=hsm-pin - /etc/sealgate/hsm-pin.cred');
     run(
@@ -177,7 +177,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.equal(arrived, accepted);
   });
 
-  it('pass the log lines of each process to a syslog server', async () => {
+  it("forward each process's log lines to a syslog server", async () => {
     await gateway.says('journalctl -u lines', /"process":"receive".*listening/);
   });
 
@@ -186,7 +186,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.doesNotMatch(run('journalctl -u sealgate-render'), /does not print|without its own sandbox/);
   });
 
-  it('show a certificate that was uploaded, which no other server can read', async () => {
+  it('present an uploaded certificate, which no other server can read', async () => {
     run(
       `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${WHY}`,
     );
@@ -195,7 +195,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.match(as('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);
   });
 
-  it('make a backup, from which an empty machine is restored', async () => {
+  it('make a backup that restores an empty machine', async () => {
     run('install -d -o sealgate-web /mnt/backup');
     addTo('sealgate-web.service', '[Service]\nReadWritePaths=/mnt/backup\n');
     await gateway.restart();
@@ -216,11 +216,11 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.match(run('curl -sk https://127.0.0.1/'), /<title>/);
   });
 
-  it('were denied nothing that they need', () => {
+  it('were never denied a permission that they need', () => {
     assert.doesNotMatch(gateway.journal(), /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
   });
 
-  it('remind of a new certificate that only root can read, and show it after a restart', async () => {
+  it('warn about a new certificate that only root can read, and present it after a restart', async () => {
     const renew = `cd /root; ${NEW_CERTIFICATE('page')}; mv page.pem page.key /etc/sealgate`;
     run(renew);
     await gateway.restart(EVERYTHING); // The restored settings name other files.

@@ -1,4 +1,7 @@
-/** P25 of the admin page: the overview of a running gateway with all that it loads, compressed, and its largest paint. */
+/**
+ * P25 for the admin UI: the compressed size of a running gateway's overview with all its resources, and its largest
+ * contentful paint.
+ */
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut } from '../../support/e2e/try-out-gateway.ts';
@@ -16,7 +19,7 @@ export async function bench(): Promise<BenchRow[]> {
       data: { name: 'admin', password },
     });
     if (!(await answer.text()).includes('signed-in')) throw new Error(await answer.text());
-    await browser.context.route('**/*', (route) => route.continue()); // With a route, the browser keeps nothing between visits.
+    await browser.context.route('**/*', (route) => route.continue()); // Intercepting requests disables the browser's cache between visits.
     return await pageFigures(browser, gateway.webUrl, 'admin page: the overview');
   } finally {
     await browser.dispose();

@@ -1,6 +1,6 @@
 /**
- * P1 to P6 against an earlier commit, both gateways in turns on this machine: whether a change has cost speed. Ratios to other
- * programs cannot tell that, since they differ by a fifth from one machine to the next.
+ * Runs P1 to P6 against an earlier commit, alternating the two gateways on this machine, to show whether a change has
+ * cost speed. Ratios against other programs cannot show that, because they vary by a fifth between machines.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
@@ -31,7 +31,7 @@ interface Setting {
   readonly measures: readonly Measure[];
 }
 
-/** Its program, built as that commit builds it. */
+/** Builds a commit's program with that commit's own build. */
 function programOf(commit: string): string {
   const folder = resolve('.build/earlier', commit);
   if (!existsSync(folder)) {
@@ -89,7 +89,7 @@ async function roundsOf(
   for (const at of [0, 1]) await side(at, WARM_UP_MAILS);
   const rounds: Round[] = [];
   for (let i = 0; i < ROUNDS; i++) {
-    // Each begins in turn: the second one pays for the traces that the first still takes in.
+    // Alternate which side goes first, because the second is slowed while the first is still indexing its traces.
     const first = await side(i % 2, MAILS);
     const second = await side(1 - (i % 2), MAILS);
     rounds.push(i % 2 === 0 ? { product: first, anchor: second } : { product: second, anchor: first });

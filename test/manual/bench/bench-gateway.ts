@@ -1,6 +1,4 @@
-/**
- * The product under measurement: a whole gateway as in the tests, with a rule book of the bench and a given next hop.
- */
+/** The gateway under measurement: a complete test gateway with the benchmark's rule set and a given next hop. */
 import { readFileSync } from 'node:fs';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
@@ -21,7 +19,7 @@ export function protectedBy(method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules
       passes: [
         {
           actions: [
-            // A PDF is encrypted only: signing its carrier would be S/MIME's time.
+            // A PDF is only encrypted, because signing its carrier message would measure S/MIME.
             ...(method === 'pdf' ? [] : [{ do: 'sign' as const, form: 'clear' as const }]),
             { do: 'encrypt', methods: [method], otherwise: 'back-to-sender', headers: 'copied' },
           ],
@@ -53,7 +51,7 @@ export async function benchGateway(
   }
 }
 
-/** The domain of the bench, and its rules. */
+/** Sets up the benchmark's domain and rules. */
 export async function furnish(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
   await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'bench' });
   await publish(gateway, rules);
@@ -78,7 +76,7 @@ export async function importFile(gateway: Gateway, path: string, password = ''):
   if (refused) throw new Error(`${path}: ${refused.note}`);
 }
 
-/** Processes of a gateway by name; the supervisor is `start`. */
+/** A gateway's processes by name. The supervisor is `start`. */
 export function processesOf(gateway: Pick<Gateway, 'process'>): Map<string, number> {
   const parent = gateway.process().pid as number;
   const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8').trim().split(' ');

@@ -1,15 +1,13 @@
-/**
- * One measured line of the benchmarks, and how rounds become one: product and anchor in turns, ratio by round.
- */
+/** One row of benchmark results. The product and its anchor alternate, and a ratio is computed for each round. */
 
 export interface BenchRow {
-  /** Of docs/reference/benchmarks.md. */
+  /** The ID in docs/reference/benchmarks.md. */
   readonly id: string;
   readonly measure: string;
   readonly product: number;
-  /** null where the target is a figure of its own, not a comparison. */
+  /** Null if the target is an absolute figure rather than a comparison. */
   readonly anchor: number | null;
-  /** Median of the rounds' ratios, and the lowest and highest; without an anchor the product itself. */
+  /** The median, lowest and highest ratio of the rounds. Without an anchor, these are the product's own figures. */
   readonly ratio: number;
   readonly range: readonly [number, number];
   readonly unit: string;
@@ -36,7 +34,7 @@ export function rowOf(id: string, measure: string, unit: string, rounds: readonl
   };
 }
 
-/** A figure that is compared with a fixed bar: the median of what was measured. */
+/** A row for a fixed target: the median of the measurements. */
 export function figureOf(id: string, measure: string, unit: string, values: readonly number[]): BenchRow {
   const product = median(values);
   return {
@@ -50,7 +48,7 @@ export function figureOf(id: string, measure: string, unit: string, values: read
   };
 }
 
-/** `sides` one after the other in every round, so that a neighbour's load hits all of them. */
+/** Runs all `sides` in every round, so that background load affects them equally. */
 export async function inTurns<T extends readonly (() => Promise<number>)[]>(
   rounds: number,
   sides: T,

@@ -18,7 +18,7 @@ const CONTENT = Buffer.from(
   'A line of an ordinary mail, with CRLF at its end and some text.\r\n'.repeat(156),
 );
 const ROUND_MS = 400;
-/** Until the compiler has done its work: a gateway runs for months. */
+/** Lets the JIT compiler finish, as it would on a gateway that runs for months. */
 const WARM_UP_MS = 1500;
 const ROUNDS = 3;
 const TURN = 5;
@@ -41,7 +41,7 @@ function kernelOf({ keyPem, certificate }: Identity): () => Promise<number> {
   const request: SignRequest = {
     certificate: x509,
     scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
-    sign: async (_, tbs) => sign('sha256', tbs, key), // In this thread: one core.
+    sign: async (_, tbs) => sign('sha256', tbs, key), // Runs in this thread, on one core.
     signingTimeMs: Date.now(),
     otherCertificates: [],
     encryptionCertificate: null,
@@ -60,7 +60,7 @@ function kernelOf({ keyPem, certificate }: Identity): () => Promise<number> {
   };
 }
 
-/** Of all threads of this process, so that what the compiler and the collector do counts, and the neighbours do not. */
+/** CPU time of all threads of this process, which includes the JIT compiler and garbage collector but not other programs. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
@@ -78,7 +78,7 @@ async function perSecond(action: () => unknown, forMs: number): Promise<number> 
   return (count * 1000) / elapsed;
 }
 
-/** Rates of both, in turns of a few milliseconds; the median turn, since a neighbour's burst hits one side only. */
+/** Measures both rates in alternating slices of a few milliseconds. Takes the median, because a load spike hits only one side. */
 async function sideBySide(product: () => unknown, anchor: () => unknown): Promise<readonly [number, number]> {
   const turnMs = async (action: () => unknown): Promise<number> => {
     const start = cpuMs();
@@ -108,7 +108,7 @@ async function againstLimit(who: Identity, bits: number): Promise<BenchRow> {
   return rowOf('P7', measure, 'mails/s', roundsOf(pairs));
 }
 
-/** Mails per second of so many threads together. */
+/** The combined messages per second of `count` threads. */
 async function threads(who: Identity, count: number): Promise<number> {
   const workers = Array.from(
     { length: count },
@@ -117,7 +117,7 @@ async function threads(who: Identity, count: number): Promise<number> {
   const answers = (): Promise<number[]> =>
     Promise.all(workers.map((worker) => new Promise<number>((resolve) => worker.once('message', resolve))));
   try {
-    await answers(); // All are warm.
+    await answers(); // All threads are warmed up.
     const measured = answers();
     for (const worker of workers) worker.postMessage('go');
     return (await measured).reduce((sum, rate) => sum + rate, 0);

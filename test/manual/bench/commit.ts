@@ -1,6 +1,7 @@
 /**
- * P16 and P17: an event in the replicated log of three members, recorded by a majority and on the own disk, against the
- * bare engine: one transaction that puts as many octets and moves a head (one writer), a put for each event (32 writers).
+ * P16 and P17: committing an event to a three-member replicated log (on a majority and on the local disk), against bare
+ * etcd. The baseline is a transaction that puts the same number of bytes and advances a head (one writer), or one put
+ * per event (32 writers).
  */
 import { type BenchRow, type Round, rowOf } from './bench-row.ts';
 import { BareWriter, barePut, replicatedSide } from './replicated-side.ts';
@@ -40,7 +41,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-/** Milliseconds of each, in ascending order. */
+/** The duration of each commit in milliseconds, in ascending order. */
 async function times(commit: () => Promise<unknown>, count: number): Promise<number[]> {
   const took: number[] = [];
   for (let i = 0; i < count; i++) {

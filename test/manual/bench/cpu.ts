@@ -1,4 +1,4 @@
-/** P26: processor time of one mail over all processes of the gateway. Calmer than throughput where other programs run. */
+/** P26: CPU time per message across all gateway processes. More stable than throughput on a shared machine. */
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureOf, inTurns, type Round, rowOf } from './bench-row.ts';
@@ -12,7 +12,7 @@ const ROUNDS = 3;
 const MAILS = 1000;
 const WARM_UP_MAILS = 1500;
 
-/** One round of the gateway, up to the traces of its mails, which are indexed and counted a moment later. */
+/** Runs one round, including the indexing and counting of the traces that follows shortly afterwards. */
 async function perMail(what: string, gateway: Gateway, send: () => Promise<number>): Promise<number> {
   return costOf(what, gateway, MAILS, async () => {
     await send();

@@ -1,4 +1,4 @@
-/** P22: the decision for 20 recipients with a rule book of 1,000 rules, of which the last one holds. */
+/** P22: the decision for 20 recipients under a rule set of 1,000 rules, of which only the last matches. */
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import type { Condition } from '#domain/policy/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
@@ -11,7 +11,7 @@ const RECIPIENTS = 20;
 const DECISIONS = 1000;
 const ROUNDS = 3;
 
-/** The kinds that operators write most, none of which holds for the mail below. */
+/** The most common kinds of condition. None matches the message below. */
 export function conditionOf(n: number): Condition {
   const kinds: Condition[] = [
     { recipient: `person-${n}@partner-${n}.example` },
@@ -84,11 +84,11 @@ export async function bench(): Promise<BenchRow[]> {
   }));
   const decide = (): number => {
     const started = performance.now();
-    const mail = { ...MAIL }; // Another one each time: nothing is known of it yet.
+    const mail = { ...MAIL }; // A new one each time, so that nothing is cached.
     for (const recipient of recipients) planRecipient(book, mail, recipient);
     return performance.now() - started;
   };
-  for (let i = 0; i < 50; i++) decide(); // Until it is compiled.
+  for (let i = 0; i < 50; i++) decide(); // Warms up the JIT compiler.
   const p99 = Array.from({ length: ROUNDS }, () => {
     const times = Array.from({ length: DECISIONS }, decide).sort((a, b) => a - b);
     return times[Math.floor(DECISIONS * 0.99)] as number;

@@ -1,4 +1,4 @@
-/** P32: a directory of 100,000 people, read from OpenLDAP with a seat for each: the first time, and again without a change. */
+/** P32: reads and licenses 100,000 users from OpenLDAP, once initially and once more without changes. */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
@@ -28,7 +28,7 @@ const team = (n: number): string =>
     '\n',
   ].join('\n');
 
-/** Seconds, and megabytes above what the process had. */
+/** Elapsed seconds, and additional memory in megabytes. */
 async function measured(act: () => Promise<unknown>): Promise<{ seconds: number; megabytes: number }> {
   const before = process.memoryUsage.rss();
   let peak = before;

@@ -1,6 +1,7 @@
 /**
- * P18: the leader is killed under load: time until an append that was called after it is recorded, for the replicated
- * log and for the bare engine (puts of their own every 50 ms) at the same kill. Both ask a follower first, as gateways do that have a member of their own.
+ * P18: the leader is killed under load. Measures the time until an append started after the kill is committed, for the
+ * replicated log and, in the same run, for bare etcd (a separate put every 50 ms). Both contact a follower first, like
+ * a gateway with its own member.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type BenchRow, type Round, rowOf } from './bench-row.ts';
@@ -37,7 +38,7 @@ async function leadElsewhere(etcd: Awaited<ReturnType<typeof replicatedSide>>['e
   await etcd.administration.moveLeader(etcd.addresses[0]!, memberId);
 }
 
-/** A commit every EVERY_MS, whatever became of those before, until one that was begun after the given moment is recorded. */
+/** Starts a commit every EVERY_MS, regardless of earlier results, until one that started after the given moment succeeds. */
 function untilRecorded(commit: () => Promise<unknown>) {
   const recorded = Promise.withResolvers<number>();
   let afterMs = Number.POSITIVE_INFINITY;
@@ -47,7 +48,7 @@ function untilRecorded(commit: () => Promise<unknown>) {
       () => {
         if (begunMs > afterMs) recorded.resolve(performance.now() - afterMs);
       },
-      () => {}, // The next one is on its way.
+      () => {}, // The next commit is already under way.
     );
   }, EVERY_MS);
   return {

@@ -1,4 +1,4 @@
-/** A GnuPG home with a key pair of the bench's sender and of the partner, and the filter that uses it. */
+/** A GnuPG home with key pairs for the benchmark's sender and recipient, and the filter that uses it. */
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ export interface GpgHome {
   remove(): void;
 }
 
-/** A home that `nobody` owns, with a key pair of ours and the partner's. */
+/** A home owned by `nobody`, with both key pairs. */
 export function gpgHome(): GpgHome {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-gpg-'));
   const [uid, gid] = ['-u', '-g'].map((flag) =>

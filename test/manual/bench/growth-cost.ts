@@ -1,6 +1,4 @@
-/**
- * What all parts of P27 measure: processor time of one mail over all processes of a running gateway, and how it grows with a size.
- */
+/** The measurement shared by all parts of P27: CPU time per message across all gateway processes, and how it scales. */
 import { setTimeout as wait } from 'node:timers/promises';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -12,7 +10,7 @@ import { costOf } from './processor-time.ts';
 
 const CONNECTIONS = 4;
 const ARRIVAL_MS = 90_000;
-const TRACED_MS = 50; // Journals gather their lines.
+const TRACED_MS = 50; // Journals buffer their lines.
 const TRACED_MS_MAX = 5000;
 const LINE = 'A line of a large attachment that has been encoded to text, 76 octets long.\r\n';
 
@@ -27,16 +25,16 @@ export interface Traffic {
   readonly to: readonly string[];
   readonly mail: Buffer;
   readonly mails: number;
-  /** As how many transactions each of them reaches the next server; absent: one for each hundred recipients. */
+  /** The number of transactions in which each message reaches the next hop. Defaults to one per hundred recipients. */
   readonly transactions?: number;
   readonly isIncoming?: boolean;
-  /** From one mail to the next; absent: as fast as they are taken. */
+  /** The interval between messages. By default they are sent as fast as they are accepted. */
   readonly everyMs?: number;
 }
 
 export const textOf = (sizeBytes: number): string => LINE.repeat(Math.ceil(sizeBytes / LINE.length));
 
-/** `named`: in To; whoever else gets it has a blind copy. */
+/** `named` are listed in To; all other recipients are Bcc. */
 export function mailOf(from: string, named: readonly string[], sizeBytes = 10_000): Buffer {
   const head = `From: ${from}\r\nTo: ${named.join(',\r\n ')}\r\nSubject: Minutes\r\nMIME-Version: 1.0\r\n`;
   return Buffer.from(`${head}Content-Type: text/plain\r\n\r\n${textOf(sizeBytes)}`);
@@ -71,7 +69,7 @@ export async function carry({ gateway, sink }: Stand, traffic: Traffic): Promise
   await Promise.all(Array.from({ length: Math.min(CONNECTIONS, mails) }, sendSome));
   const missing = (): string => `${expected - sink.count()} transactions are missing\n${gateway.output()}`;
   await until(() => sink.count() >= expected, ARRIVAL_MS, missing);
-  // A mail that went back to its sender arrives, too, and would be measured in place of the work.
+  // A bounce also arrives at the sink, and would be measured instead of the real work.
   await wait(TRACED_MS);
   const last = (): Promise<MailPage> => gateway.admin.query('mails.list', { limit: 1 });
   const hasLeft = async (): Promise<boolean> => /^sen(t|ding)$/.test((await last()).rows[0]?.state ?? '');
@@ -85,7 +83,7 @@ export const mailCost = (what: string, stand: Stand, traffic: Traffic): Promise<
 /** Milliseconds by size, smallest size first. */
 export type Costs = Map<number, number>;
 
-/** The exponent of the last step: 1 where the cost grows as the size does, 0 where it stays. */
+/** The exponent of the last step: 1 if the cost grows linearly with the size, 0 if it is constant. */
 export function slopeRow(what: string, costs: Costs): BenchRow {
   const [[small, little], [large, much]] = [...costs].slice(-2) as [[number, number], [number, number]];
   const steps = [...costs].map(

@@ -1,4 +1,4 @@
-/** P27: a mail of 10 KB to 100 MB for one recipient. */
+/** P27: a message of 10 KB to 100 MB for one recipient. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
@@ -16,7 +16,7 @@ import {
 import { BY_OPENPGP, BY_SMIME, onStand } from './growth-stand.ts';
 import { type MailAuthority, mailAuthority, PKCS12_PASSWORD } from './mail-authority.ts';
 
-/** Kilobytes, and mails. */
+/** The size in kilobytes, and the number of messages. */
 const STEPS = [
   [10, 120],
   [100, 60],
@@ -24,7 +24,7 @@ const STEPS = [
   [10_000, 3],
   [100_000, 1],
 ] as const;
-/** OpenPGP takes 72 MiB at most, and encrypted mail of this size is as large as a gateway takes by default. */
+/** OpenPGP is limited to 72 MiB, and this size once encrypted is a gateway's default size limit. */
 const ENCRYPTED_KB_MAX = 70_000;
 const WARM_UP_KB = 100;
 const WARM_UP_MAILS = 80;

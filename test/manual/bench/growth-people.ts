@@ -1,4 +1,4 @@
-/** P27: a mail at a gateway that knows 1,000 to 100,000 people of its own, and the certificates of as many partners. */
+/** P27: a message at a gateway with 1,000 to 100,000 users and as many external certificates. */
 import type { Draft } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
@@ -36,7 +36,8 @@ export function bench(): Promise<BenchRow[]> {
       await record(stand.gateway, known, size, enrolment);
       await addPartners(stand.gateway, authority, known, size);
       known = size;
-      // As in daily life: the work that follows a large import is done, and the start has read a snapshot.
+      // Restart to reach a steady state: the work that follows a large import is finished, and startup reads a
+      // snapshot.
       await stand.gateway.stop();
       await stand.gateway.start();
       const toPartner = between(BY_SMIME, addressOfPartner(size - 1));

@@ -1,6 +1,7 @@
 /**
- * P27: a mail that is passed on while 1 to 100,000 others wait for a server that is down. The mails come at a steady rate, so that
- * all that the gateway does now and then about those that wait is counted with them. One gateway for each size, all at the same time.
+ * P27: a message that is relayed while 1 to 100,000 others are queued for a server that is down. Messages arrive at a
+ * steady rate, so that the gateway's periodic work on the queue is included. One gateway per size, all running at the
+ * same time.
  */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
@@ -10,7 +11,7 @@ import { fillQueue } from './queue.ts';
 
 const SIZES = [1, 10_000, 100_000];
 const EVERY_MS = 20;
-const MAILS = 1000; // Twenty seconds: the longest pause between two looks at the queue.
+const MAILS = 1000; // Twenty seconds, the longest interval between queue scans.
 const WARM_UP_MAILS = 400;
 const TRAFFIC = { from: SENDER, to: [PARTNER], mail: mailOf(SENDER, [PARTNER]) };
 
@@ -27,7 +28,7 @@ async function measured(stands: ReadonlyMap<number, Stand>): Promise<BenchRow[]>
     await stand.gateway.stop();
     fillQueue(stand.gateway, size);
     await stand.gateway.start();
-    await stand.gateway.admin.query('queue.queuedEverywhere', {}); // The page's side reads the journal once.
+    await stand.gateway.admin.query('queue.queuedEverywhere', {}); // The admin side reads the journal once.
     await carry(stand, { ...TRAFFIC, mails: WARM_UP_MAILS });
     return measured(new Map([...stands, [size, stand]]));
   });

@@ -1,4 +1,4 @@
-/** P27: a mail of 10 KB to 1, 10, 100 and 1,000 recipients. */
+/** P27: a 10 KB message to 1, 10, 100 and 1,000 recipients. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';
 import { DAY, type Made, pem, person } from '../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -19,7 +19,7 @@ import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { addressOfPartner } from './many-partners.ts';
 
 const MOST = 1000;
-/** Recipients, and so many mails that they take about a second. */
+/** The number of recipients, and enough messages to take about a second. */
 const STEPS = [
   [1, 120],
   [10, 60],
@@ -40,13 +40,13 @@ const named =
   (from: string): Kind =>
   (count, mails) => ({ from, to: partners(count), mail: mailOf(from, partners(count)), mails });
 
-/** Each gets a ciphertext of their own, which is that much more work. */
+/** Each Bcc recipient gets a separate ciphertext, which multiplies the work. */
 const blind: Kind = (count, mails) => ({
   ...{ from: BY_SMIME, to: partners(count), mail: mailOf(BY_SMIME, [BY_SMIME]) },
   ...{ mails: count === 1 ? mails : Math.ceil(mails / 4), transactions: count },
 });
 
-/** Signed by a partner, and checked for people of ours. */
+/** Signed by an external sender and verified for internal users. */
 function incoming(ca: MailAuthority): Kind {
   ca.person('bob', PARTNER, 2048);
   writeFileSync(ca.at('plain'), `Content-Type: text/plain\r\n\r\n${textOf(10_000)}`);
@@ -56,7 +56,7 @@ function incoming(ca: MailAuthority): Kind {
   return (count, mails) => ({ from: PARTNER, to: people(count), mail, mails, isIncoming: true });
 }
 
-/** Encrypted by a partner for each of our people, who have keys of their own. */
+/** Encrypted by an external sender for each internal user's own key. */
 async function encryptedForEach({ gateway }: Stand, ca: MailAuthority, issuer: Made): Promise<Kind> {
   const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 365 * DAY];
   const files = people(MOST).map((address) => {
@@ -117,7 +117,7 @@ async function importOpenPgpKeys({ gateway }: Stand, path: string): Promise<void
 
 async function rowFor(what: string, stand: Stand, kind: Kind): Promise<BenchRow> {
   await carry(stand, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
-  await carry(stand, kind(MOST, 2)); // Each certificate is judged once, and read once by each worker.
+  await carry(stand, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
   const costs: Costs = new Map();
   for (const [count, mails] of STEPS)
     costs.set(count, await mailCost(`${count} recipients, ${what}`, stand, kind(count, mails)));

@@ -1,4 +1,7 @@
-/** P27: a mail under a rule book of 10 to 5,000 rules, of which the last one holds, and the publication of the book. A book has no more. */
+/**
+ * P27: a message under a rule set of 10 to 5,000 rules (the maximum), of which only the last matches, and publishing
+ * that rule set.
+ */
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
@@ -21,7 +24,7 @@ const rulesOf = (count: number): RuleSet['rules'] => [
   ...PASS_THROUGH,
 ];
 
-/** Each delivers the mail of one address elsewhere: the gateway looks for circles among them. */
+/** Each rule redirects one address, so the gateway has to check them for loops. */
 const forwardsOf = (count: number): RuleSet['rules'] => [
   ...Array.from({ length: count - 1 }, (_, n) => ({
     name: `rule ${n}`,
@@ -47,7 +50,7 @@ export function bench(): Promise<BenchRow[]> {
       await carry(stand, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
       mail.set(size, await mailCost(`${size} rules`, stand, traffic));
     }
-    await publish(stand.gateway, PASS_THROUGH); // The book before is read, too.
+    await publish(stand.gateway, PASS_THROUGH); // Publishing also reads the previous rule set.
     for (const size of SIZES) forwards.set(size, await publishing('forwards', forwardsOf(size)));
     return [
       slopeRow(`rules, a mail to ${RECIPIENTS}`, mail),

@@ -1,4 +1,4 @@
-/** The gateway of P27: the sender's address chooses the protection, so that one gateway serves all kinds. */
+/** The gateway for P27. The sender address selects the protection, so that one gateway serves all kinds of message. */
 import { randomUUID } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -39,7 +39,7 @@ export async function onStand<T>(measure: (stand: Stand) => Promise<T>): Promise
   }
 }
 
-/** Appends the events of the numbers `from` to before `to`. */
+/** Appends the events numbered [from, to). */
 export async function record(
   { layout }: Gateway,
   from: number,
@@ -65,7 +65,7 @@ export const byOperator = (): Pick<Draft, 'id' | 'atMs' | 'actor' | 'reason'> =>
   reason: 'bench',
 });
 
-/** An authority of partners that the gateway trusts. */
+/** An external CA that the gateway trusts. */
 export async function trustedAuthority(gateway: Gateway): Promise<Made> {
   const at = Date.now();
   const made = make({ name: 'Partners', ca: true, usage: ['keyCertSign'], notBefore: 0, notAfter: at * 2 });
@@ -76,7 +76,7 @@ export async function trustedAuthority(gateway: Gateway): Promise<Made> {
   return made;
 }
 
-/** Certificates for the partners `from` to before `to`; those before them are known already. */
+/** Adds certificates for the external users numbered [from, to). Earlier ones are already known. */
 export async function addPartners(gateway: Gateway, issuer: Made, from: number, to: number): Promise<void> {
   const nowMs = Date.now();
   await record(gateway, from, to, (n) => arrivalOf(partnerCertificate(n, issuer, nowMs), nowMs));

@@ -1,4 +1,4 @@
-/** P27: a mail, and a search, at a gateway that has the traces of a day to a year, with a thousand mails on each day. */
+/** P27: a message and a search at a gateway with between a day and a year of traces, at a thousand messages per day. */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, carry, mailCost, mailOf, slopeRow } from './growth-cost.ts';
@@ -24,7 +24,7 @@ export function bench(): Promise<BenchRow[]> {
       const mails = days * MAILS_A_DAY;
       await appendTraces(gateway.layout.trace, known, mails, timing);
       known = mails;
-      await gateway.admin.query('mails.list', {}); // Answered when all are in the index.
+      await gateway.admin.query('mails.list', {}); // Returns once all traces are indexed.
       await carry(stand, traffic);
       mail.set(days, await mailCost(`${days} days of traces, a mail`, stand, traffic));
       const ask = async (): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
- * P10: RSA-2048 signatures by a token, through the `hsm` process and its socket, against the module itself in a C program;
- * both with 8 sessions on SoftHSM. And the event loop delay of the process meanwhile. Then P3 with resident keys.
+ * P10: RSA-2048 signatures through the `hsm` process and its socket, against a C program that calls the module
+ * directly, both with 8 SoftHSM sessions. Also measures the process's event loop delay, and then P3 with HSM keys.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,11 +16,11 @@ import { residentKeysRow } from './resident-keys.ts';
 const SESSIONS = 8;
 const ROUNDS = 5;
 const ROUND_MS = 2000;
-/** More than there are sessions, so that none waits for the socket. */
+/** More requests than sessions, so that no session waits for the socket. */
 const ASKED_AT_ONCE = 2 * SESSIONS;
 const START_MS = 30_000;
 
-/** Loaded into the process before its own code: writes the p99 down at its end, without the start. */
+/** Preloaded into the process. Writes the p99 delay on exit, excluding startup. */
 const WATCH = `
 import { writeFileSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
@@ -77,7 +77,7 @@ async function signatures(): Promise<BenchRow[]> {
     const given = [soft.module, label, pin, 'bench', String(SESSIONS), String(ROUND_MS)];
     const module = async (): Promise<number> => Number(execFileSync(alone, given, { encoding: 'utf8' }));
 
-    await product(); // Opens the sessions, and the compiler does its work.
+    await product(); // Opens the sessions and warms up the JIT compiler.
     const rounds = await inTurns(ROUNDS, [product, module] as const);
     await stop();
     const delayMs = Number(readFileSync(delay, 'utf8'));

@@ -1,6 +1,6 @@
 /**
- * P11 and P12: time from the first command of a mail to its 250 (ack) and to its arrival at the next hop (delivery), at
- * fixed rates. The clock is this process's: it is the client and the next hop.
+ * P11 and P12: the time from a message's first command to its 250 (ack) and to its arrival at the next hop (delivery),
+ * at fixed rates. This process is both the client and the next hop, so one clock is used.
  */
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import { mailCatcher } from '../../support/gateway/mail-catcher.ts';
@@ -44,7 +44,7 @@ function mailOf(id: string): string {
 
 let run = 0;
 
-/** So many mails per second at even distances, over kept connections. */
+/** Sends messages at an even rate over persistent connections. */
 async function paced({ port, catcher }: Stage, perSecond: number, forMs: number): Promise<Times> {
   const free = await Promise.all(Array.from({ length: CONNECTIONS }, () => connected(port)));
   const all = [...free];

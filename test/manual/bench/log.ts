@@ -16,7 +16,7 @@ import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { testKeys, testSigner } from '../../support/consensus/scratch-log.ts';
 import { type BenchRow, rowOf } from './bench-row.ts';
 
-const ROUNDS = 3; // Alternating; the median ratio is given.
+const ROUNDS = 3; // The sides alternate, and the median ratio is reported.
 const BATCH = 100;
 
 export async function bench(events = 200_000): Promise<BenchRow[]> {
@@ -93,7 +93,7 @@ async function fill(folder: string, flat: string, events: number): Promise<void>
   await log.close();
 }
 
-/** Milliseconds. Opening is not in it: that is the second row. */
+/** Milliseconds, excluding the time to open the log, which is the second row. */
 async function replay(folder: string, events: number): Promise<number> {
   const log = await open(folder);
   const started = performance.now();

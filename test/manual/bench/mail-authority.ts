@@ -1,4 +1,4 @@
-/** A partner's side made by OpenSSL: a CA with a CRL, people's certificates, PKCS#12 files, signed and encrypted mails. */
+/** The external side, built with OpenSSL: a CA with a CRL, user certificates, PKCS#12 files, and signed and encrypted messages. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 export interface MailAuthority {
   readonly folder: string;
-  /** Path of a file of the folder. */
+  /** The path of a file in the folder. */
   at(name: string): string;
   /** `<name>.key`, `<name>.pem` and `<name>.p12` (password `bench`). */
   person(name: string, address: string, bits: number): void;
@@ -31,7 +31,7 @@ subjectKeyIdentifier=hash
 `;
 
 export const PKCS12_PASSWORD = 'bench';
-const DAYS = '365'; // Within 30 days of its end the gateway writes to a certificate's owner.
+const DAYS = '365'; // Certificates must not expire within 30 days, or the gateway notifies their owners.
 
 export function mailAuthority(): MailAuthority {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-ca-'));

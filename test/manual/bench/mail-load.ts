@@ -1,6 +1,4 @@
-/**
- * Load and its end: Postfix's smtp-source as the sender, its smtp-sink as the next hop that counts what arrived.
- */
+/** Load generation with Postfix's smtp-source as the sender and smtp-sink as the next hop, which counts arrivals. */
 
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
@@ -8,15 +6,15 @@ import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 
 export const POSTFIX_ENV = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
-const ARRIVAL_MS = 90_000; // After this a mail counts as lost and the bench fails.
+const ARRIVAL_MS = 90_000; // After this, a message counts as lost and the benchmark fails.
 const ANSWER_MS = 2000;
 const CONNECTIONS = 20;
 
 export interface CountingSink {
   readonly port: number;
-  /** Mails so far. */
+  /** The number of messages so far. */
   count(): number;
-  /** `performance.now()` when the last of them came. */
+  /** `performance.now()` when the last one arrived. */
   lastAtMs(): number;
   stop(): Promise<void>;
 }
@@ -73,13 +71,13 @@ export interface Load {
   readonly mails: number;
   readonly from: string;
   readonly to: string;
-  /** One connection for many mails, or a new one for each. */
+  /** Reuse connections instead of opening one per message. */
   readonly keepConnections: boolean;
-  /** A prepared mail; without it 10 KB of text. */
+  /** A prepared message. The default is 10 KB of text. */
   readonly file?: string;
 }
 
-/** Mails per second from the first octet sent to the last mail counted at the sink. */
+/** Messages per second, from the first byte sent to the last message counted at the sink. */
 export async function throughput(load: Load): Promise<number> {
   const before = load.sink.count();
   const content = load.file === undefined ? ['-l', '10240'] : ['-F', load.file];

@@ -1,6 +1,6 @@
 /**
- * Certificates of any number of partners, as an authority of theirs would issue them with RSA-3072 keys. The keys are random
- * numbers, since nobody encrypts to them: making real ones would take hours.
+ * Generates any number of external users' certificates, as their CA would issue them with RSA-3072 keys. The keys are
+ * random numbers, because nothing is encrypted to them and generating real ones would take hours.
  */
 import { createHash, randomBytes, sign } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
@@ -76,7 +76,7 @@ export function partnerCertificate(n: number, issuer: Made, nowMs: number): X509
   return readCertificate(encodeDer(sequence(tbs, writeSignatureAlgorithm(SCHEME), bitString(signature))));
 }
 
-/** As operators import thousands. */
+/** As in an administrator's bulk import. */
 export function arrivalOf(certificate: X509Certificate, atMs: number): Draft {
   const facts = factsOfCertificate(certificate, null);
   const event = { type: 'CertificateImported', origin: 'operator', ...facts, at: atMs } as const;

@@ -1,7 +1,4 @@
-/**
- * P13 and P14: memory of a gateway that rests, and how much more its processes take at most while large mails are
- * signed and encrypted.
- */
+/** P13 and P14: the memory of an idle gateway, and its additional peak while large messages are signed and encrypted. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -14,7 +11,7 @@ import { type CountingSink, countingSink } from './mail-load.ts';
 
 const MB = 1_000_000;
 const AT_ONCE = 8;
-const SETTLE_MS = 5000; // After the start nothing is under way any more.
+const SETTLE_MS = 5000; // Long enough for all startup work to finish.
 const DONE_MS = 180_000;
 const LINE = 'A line of a large attachment that has been encoded to text, 76 octets long.\r\n';
 
@@ -31,7 +28,7 @@ function mailOf(sizeBytes: number): Buffer {
   return Buffer.from(head + LINE.repeat(Math.ceil(sizeBytes / LINE.length)));
 }
 
-/** Peak of each process while so many mails of this size go through. */
+/** The peak of each process while this many messages of this size are processed. */
 async function peaks(
   gateway: Gateway,
   sink: CountingSink,
@@ -39,7 +36,7 @@ async function peaks(
   mails: number,
 ): Promise<Map<string, number>> {
   const processes = processesOf(gateway);
-  for (const pid of processes.values()) writeFileSync(`/proc/${pid}/clear_refs`, '5'); // Forgets the peak.
+  for (const pid of processes.values()) writeFileSync(`/proc/${pid}/clear_refs`, '5'); // Resets the peak.
   const before = sink.count();
   const mail = mailOf(sizeMb * MB);
   await Promise.all(
@@ -65,11 +62,11 @@ export async function bench(): Promise<BenchRow[]> {
     await importFile(gateway, ca.at('ca.pem'));
     await importFile(gateway, ca.at('bob.pem'));
     await gateway.stop();
-    await gateway.start(); // As in daily life: not the first start of all, which compiles everything.
+    await gateway.start(); // Measure a normal start, because the very first one compiles everything.
     await wait(SETTLE_MS);
     const pids = processesOf(gateway);
     const idlePss = [...pids.values()].reduce((sum, pid) => sum + pssMb(pid), 0);
-    await submit(gateway.insidePort, { from: SENDER, to: [PARTNER], mail: mailOf(10_000) }); // Makes the sender's keys.
+    await submit(gateway.insidePort, { from: SENDER, to: [PARTNER], mail: mailOf(10_000) }); // Generates the sender's keys.
     await until(
       () => sink.count() > 0,
       DONE_MS,

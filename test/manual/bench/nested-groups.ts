@@ -1,7 +1,7 @@
 /**
- * P32: a group of 5,000 at the bottom of four levels, read from Samba as a domain controller. Fails if anybody is missing.
+ * P32: a group of 5,000 nested four levels deep, read from a Samba domain controller. Fails if any member is missing.
  *
- * Windows gives the members of a group by 1,500 without being asked to; Samba has to be asked for the first part.
+ * Windows returns group members in ranges of 1,500 by default; Samba has to be asked for the first range.
  */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
@@ -15,7 +15,7 @@ import { realParts } from '../../support/node/admin/server/real-parts.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const MEMBERS = 5000;
-/** From the bottom up; each is in the next one, which has one person of its own. */
+/** Innermost first. Each group is a member of the next, which also has one user of its own. */
 const LEVELS = ['Nurses', 'Ward', 'Clinic', 'House'];
 const SEATS = MEMBERS + LEVELS.length - 1;
 const STAFF = `OU=Staff,${AD_BASE}`;
@@ -32,7 +32,7 @@ function group(name: string, level: number): string {
   return `dn: CN=${name},${STAFF}\nobjectClass: group\nsAMAccountName: ${name}\n${lines.join('')}\n`;
 }
 
-/** Without `memberOf`, so that nothing but the parts of `member` says who is in a group. */
+/** Omits `memberOf`, so that membership comes only from the ranges of `member`. */
 const inParts = (asked: DirectorySearch): DirectorySearch => ({
   ...asked,
   attributes: asked.attributes

@@ -1,10 +1,10 @@
-/** A page with all that it loads from its server, compressed, and how soon the largest piece of it is painted. */
+/** Measures the compressed size of a page with all its resources, and its largest contentful paint. */
 import { gzipSync } from 'node:zlib';
 import type { TestBrowser } from '../../support/e2e/browser.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const ROUNDS = 5;
-/** The browser names it once nothing larger can come; a press of a key ends the wait. */
+/** The browser reports it once nothing larger can appear; a key press ends the wait. */
 const LARGEST_PAINT = `new Promise((resolve) => new PerformanceObserver((list) => resolve(list.getEntries().at(-1).startTime))
   .observe({ type: 'largest-contentful-paint', buffered: true }))`;
 

@@ -1,6 +1,6 @@
 /**
- * P24: a gateway that knows the certificates of 100,000 partners: its start, the memory of all its processes, the look-up of
- * a recipient as the mail line does it, and the list while somebody types.
+ * P24: a gateway with 100,000 external certificates. Measures startup, total memory, the pipeline's recipient lookup,
+ * and search as you type.
  */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -29,9 +29,7 @@ const KNOWN_MS = 300_000;
 const LOOKUPS = 5000;
 const SEARCHES = 50;
 
-/**
- * Proportional set size in MB without files: LevelDB maps those of the log, and the system drops them when it needs the room.
- */
+/** Proportional set size in MB, excluding files: LevelDB maps the log's files, and the kernel can evict them at any time. */
 function memoryMb(gateway: Gateway): number {
   const sizes = [...processesOf(gateway).values()].map((pid) =>
     Number(/^Pss_Anon:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]),
@@ -39,7 +37,7 @@ function memoryMb(gateway: Gateway): number {
   return sizes.reduce((sum, kb) => sum + kb, 0) / 1000;
 }
 
-/** Seconds until it takes mail and answers the page, and memory a little later. */
+/** Seconds until it accepts mail and serves the admin UI, and its memory shortly afterwards. */
 async function restarted(gateway: Gateway): Promise<{ seconds: number; mb: number }> {
   await gateway.stop();
   const from = performance.now();
@@ -75,7 +73,7 @@ async function fill(gateway: Gateway, authority: Made, nowMs: number): Promise<v
 const percentile = (values: readonly number[], part: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length * part)]!;
 
-/** Milliseconds of each look-up, the first one of every address: nothing is remembered. */
+/** Milliseconds per lookup. Each address is looked up for the first time, so nothing is cached. */
 async function lookups(gateway: Gateway): Promise<number[]> {
   const ledger = ledgerClient(gateway.layout.ledgerSocket);
   const validate = validateClient(gateway.layout);
@@ -96,7 +94,7 @@ async function lookups(gateway: Gateway): Promise<number[]> {
   return took;
 }
 
-/** Milliseconds of each answer to the page, while somebody types an address. */
+/** Milliseconds per admin API response while an address is typed. */
 async function searches({ admin }: Gateway): Promise<number[]> {
   const took: number[] = [];
   for (let i = 0; i < SEARCHES; i++) {

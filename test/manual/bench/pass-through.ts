@@ -1,4 +1,4 @@
-/** P1 and P2: mails passed through as they are, durable before 250, counted at the next hop; against Haraka and Postfix. */
+/** P1 and P2: messages relayed unchanged, durable before the 250 and counted at the next hop, against Haraka and Postfix. */
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inTurns, rowOf } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
@@ -6,7 +6,7 @@ import { haraka } from './peer-haraka.ts';
 import { postfixPeer } from './peer-postfix.ts';
 
 const ROUNDS = 3;
-const MAILS = 1000; // One or two seconds a side.
+const MAILS = 1000; // One or two seconds per side.
 const WARM_UP_MAILS = 1000;
 
 export async function bench(): Promise<BenchRow[]> {

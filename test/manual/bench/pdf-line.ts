@@ -1,6 +1,6 @@
 /**
- * P9 through the whole gateway: SMTP in, password asked for, PDF made and encrypted, queued, delivered; where the time
- * goes is told stage by stage, from the journal of `protect`.
+ * P9 through the whole gateway: SMTP receipt, password lookup, PDF rendering and encryption, queueing and delivery. The
+ * time per stage is read from the journal of `protect`.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,26 +10,26 @@ import { benchGateway, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
 import { type CountingSink, countingSink, throughput } from './mail-load.ts';
 
 const MAILS = 150; // A second or two.
-const WARM_UP_MAILS = 100; // Fonts read, code compiled, the password of the pair made.
+const WARM_UP_MAILS = 100; // Loads the fonts, warms up the code and generates the password.
 const TRACED = 25;
 const NOTICE_MS = 30_000;
 
 export interface PdfLine {
-  /** Mails per second, from the first octet sent to the last mail at the next hop. */
+  /** Messages per second, from the first byte sent to the last arrival at the next hop. */
   perSecond(): Promise<number>;
-  /** Milliseconds by stage, the mean of some of the last mails. */
+  /** Milliseconds per stage, averaged over the most recent messages. */
   stages(): ReadonlyMap<string, number>;
   stop(): Promise<void>;
 }
 
-/** `file`: the mail that is sent, as smtp-source takes it. */
+/** `file` is the message to send, in the format that smtp-source expects. */
 export async function pdfLine(file: string): Promise<PdfLine> {
   const sink = await countingSink();
   const gateway = await benchGateway(sink.port, protectedBy('pdf')).catch(async (error: Error) => {
     await sink.stop();
     throw error;
   });
-  await sent(gateway, sink, file, 1); // The first makes the password; its sender is told.
+  await sent(gateway, sink, file, 1); // The first message generates the password, and its sender is notified.
   await until(
     () => sink.count() === 2,
     NOTICE_MS,
@@ -57,7 +57,7 @@ const sent = (gateway: Gateway, sink: CountingSink, file: string, mails: number)
     file,
   });
 
-/** From the journal of `protect`: the last mails that it decided about. */
+/** Reads the most recently processed messages from the journal of `protect`. */
 function stagesOf({ layout }: Gateway): ReadonlyMap<string, number> {
   type Decided = { event: string; stages?: { stage: string; us: number }[] };
   const names = readdirSync(layout.trace).filter((name) => /^protect.*\.jsonl$/.test(name));

@@ -1,6 +1,6 @@
 /**
- * P9: a mail of 10 KB to an encrypted PDF, in one thread and through the whole gateway, against a `qpdf --encrypt` process
- * for each PDF that somebody else has laid out already.
+ * P9: converting a 10 KB message to an encrypted PDF, in one thread and through the whole gateway, against one `qpdf
+ * --encrypt` process per already rendered PDF.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { pdfLine } from './pdf-line.ts';
 const PASSWORD = 'Anker-Wolke-42';
 const ROUNDS = 5;
 const ROUND_MS = 1_500;
-/** Until the compiler has done its work: a gateway runs for months. */
+/** Lets the JIT compiler finish, as it would on a gateway that runs for months. */
 const WARM_UP_MS = 3_000;
 
 const SENTENCES =
@@ -76,7 +76,7 @@ export async function bench(): Promise<BenchRow[]> {
     const encrypt = () =>
       execFileSync('qpdf', ['--encrypt', PASSWORD, 'owner-password', '256', '--', clear, out]);
     const mail = join(folder, 'mail.eml');
-    writeFileSync(mail, MAIL.toString('latin1').replaceAll('\r\n', '\n')); // smtp-source makes the line ends.
+    writeFileSync(mail, MAIL.toString('latin1').replaceAll('\r\n', '\n')); // smtp-source adds the line endings.
     const line = await pdfLine(mail);
     try {
       perSecond(kernel, WARM_UP_MS);

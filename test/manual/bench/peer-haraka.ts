@@ -1,7 +1,7 @@
 /**
- * Haraka as a peer: one process, its own outbound queue in front of the sink, nothing else switched on.
+ * Haraka for comparison: one process with its own outbound queue in front of the sink, and nothing else enabled.
  *
- * Installed with npm into the cache folder of this user when it is not there yet.
+ * It is installed with npm into this user's cache folder on first use.
  */
 
 import { execFileSync, spawn } from 'node:child_process';
@@ -30,7 +30,7 @@ function installed(): string {
   return binary;
 }
 
-/** Takes every recipient as a relay and sends all to the sink, through the queue. */
+/** Relays for every recipient and sends everything to the sink through the queue. */
 const PLUGIN = (sinkPort: number): string => `'use strict';
 exports.hook_lookup_rdns = (next) => next(OK, 'localhost');
 exports.hook_rcpt = (next, connection) => { connection.relaying = true; next(OK); };
@@ -42,7 +42,7 @@ export async function haraka(sinkPort: number): Promise<Peer> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-haraka-run-'));
   const port = await freePort();
   for (const name of ['config', 'plugins', 'queue']) mkdirSync(join(root, name));
-  const shipped = join(binary, '..', '..', 'config', 'connection.ini'); // Without it, it greets nobody.
+  const shipped = join(binary, '..', '..', 'config', 'connection.ini'); // Haraka sends no greeting without this file.
   copyFileSync(shipped, join(root, 'config', 'connection.ini'));
   const file = (name: string, text: string): void => writeFileSync(join(root, name), text);
   file('plugins/to_sink.js', PLUGIN(sinkPort));

@@ -53,7 +53,7 @@ postlog unix-dgram n - n - 1 postlogd
 const idOf = (flag: string, user: string): number =>
   Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
 
-/** `filter` reads the mail on its standard input and writes the new one to its standard output. */
+/** `filter` reads a message on standard input and writes the result to standard output. */
 export async function postfixPeer(
   sinkPort: number,
   filter?: string,
@@ -82,7 +82,7 @@ maillog_file_prefixes = ${root}
 smtpd_forbid_bare_newline_exclusions =
 ${filter === undefined ? '' : `filter_destination_concurrency_limit = ${FILTERS_MAX}\n`}`;
   writeFileSync(at('config/main.cf'), main);
-  writeFileSync(at('client/main.cf'), `${main}command_directory = ${at('bin')}\n`); // For sendmail alone.
+  writeFileSync(at('client/main.cf'), `${main}command_directory = ${at('bin')}\n`); // Only for sendmail.
   const through = filter === undefined ? '' : ' -o content_filter=filter:dummy';
   const pipe = `filter unix - n n - ${FILTERS_MAX} pipe flags=Rq user=nobody argv=${at('filter.sh')} -f \${sender} -- \${recipient}\n`;
   writeFileSync(

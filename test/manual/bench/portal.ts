@@ -1,6 +1,6 @@
 /**
- * P25 of the portal: its largest page with all that it loads, compressed, and how soon the largest piece of it is painted,
- * in Debian's Chromium on this machine.
+ * P25 for the portal: the compressed size of its largest page with all resources, and its largest contentful paint in
+ * Debian's Chromium.
  */
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { testBrowser } from '../../support/e2e/browser.ts';

@@ -1,11 +1,11 @@
-/** Processor time of a gateway or a peer, as the kernel counts it. */
+/** The CPU time of a gateway or a comparison server, as reported by the kernel. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { processesOf } from './bench-gateway.ts';
 
-const TICK_MS = 10; // USER_HZ. Unlike the finer times of threads, it keeps what a thread took that has ended.
+const TICK_MS = 10; // USER_HZ. Unlike the more precise per-thread times, this counter includes threads that have exited.
 
-/** Milliseconds so far, with those of its children that have ended. */
+/** Milliseconds so far, including children that have exited. */
 function ownTime(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
   const ticks = stat
@@ -15,7 +15,7 @@ function ownTime(pid: number): number {
   return ticks.reduce((sum, count) => sum + Number(count), 0) * TICK_MS;
 }
 
-/** Milliseconds so far, with all below it. */
+/** Milliseconds so far, including all descendants. */
 export function treeTime(pid: number): number {
   try {
     const children = readdirSync(`/proc/${pid}/task`).flatMap(
@@ -32,7 +32,7 @@ export function treeTime(pid: number): number {
 const spent = (gateway: Gateway): Map<string, number> =>
   new Map([...processesOf(gateway)].map(([name, pid]) => [name, ownTime(pid)]));
 
-/** Milliseconds of all processes for each of `count` things that `work` does; prints them by process. */
+/** The total milliseconds per item for `count` items of `work`. Also prints a breakdown by process. */
 export async function costOf(
   what: string,
   gateway: Gateway,

@@ -1,6 +1,6 @@
 /**
- * A gateway with 100,000 mails that wait for a server which is down: its start, the memory of all its processes, the list
- * on the page, and what other mail notices of them.
+ * A gateway with 100,000 messages queued for a server that is down. Measures startup, total memory, the queue list in
+ * the admin UI, and the effect on other mail.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const ARRIVAL_MS = 60_000;
 interface Figures {
   readonly seconds: number;
   readonly mb: number;
-  /** Median from the first command to the arrival at the next server. */
+  /** The median time from the first command to arrival at the next hop. */
   readonly deliveryMs: number;
 }
 
@@ -57,7 +57,7 @@ async function measured(gateway: Gateway, catcher: MailCatcher): Promise<Figures
   return { seconds, mb: memoryMb(gateway), deliveryMs: median(took) };
 }
 
-/** As the sender left them: due in an hour, their server away. */
+/** Writes messages as `send` leaves them when their server is down: due for a retry in an hour. */
 export function fillQueue({ layout }: Gateway, mails: number): void {
   const nowMs = Date.now();
   const lines: string[] = [];

@@ -1,4 +1,4 @@
-/** P31: certificates of many people issued anew, by the real log and `keys` process: with new keys, and for those they have. */
+/** P31: reissuing many users' certificates with the real log and `keys` process, with new keys and with existing ones. */
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { AT, meta, SETTINGS, scratchGateway } from '../../support/node/pki/ca/scratch-gateway.ts';
@@ -8,7 +8,7 @@ const HOUR = 3_600_000;
 const ROUNDS = 3;
 const AT_ONCE = 8; // As node/pki/ca/reissue-job.ts does.
 const KINDS: readonly (readonly [string, KeyAlgorithm, number])[] = [
-  ['RSA 3072', { type: 'rsa', bits: 3072 }, 16], // Two keys each: some hundred milliseconds.
+  ['RSA 3072', { type: 'rsa', bits: 3072 }, 16], // Two keys per user take a few hundred milliseconds.
   ['P-256', { type: 'ec', curve: 'P-256' }, 80],
 ];
 
@@ -20,7 +20,7 @@ export async function bench(): Promise<BenchRow[]> {
       const issuingKey = { type: 'rsa', bits: 3072 } as const;
       const ca = certificateAuthority(gateway.ports, { ...SETTINGS, issuingKey, personKey });
       await ca.ensure(meta());
-      /** People a second. */
+      /** Users per second. */
       const issue = async (atMs: number, keepKeys: boolean): Promise<number> => {
         const started = performance.now();
         for (let from = 0; from < people; from += AT_ONCE) {

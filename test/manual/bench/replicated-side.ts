@@ -1,4 +1,4 @@
-/** Three real etcd members, the replicated log of one gateway over them, and the bare engine beside it on keys of its own. */
+/** Three real etcd members, with one gateway's replicated log on top of them and a bare etcd client that uses separate keys. */
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { formLog } from '#consensus/replicated/form-log.ts';
@@ -14,12 +14,12 @@ export interface ReplicatedSide {
   readonly etcd: EtcdMembers;
   readonly log: ReplicatedEventLog;
   readonly bare: EtcdQuorum;
-  /** Resolves when recorded, here and at a majority. */
+  /** Resolves once the event is committed locally and on a majority. */
   append(): Promise<unknown>;
   dispose(): Promise<void>;
 }
 
-/** Both ask the same member first. */
+/** Both contact the same member first. */
 export async function replicatedSide(first = 0): Promise<ReplicatedSide> {
   const etcd = await EtcdMembers.start({ count: 3 });
   const cluster = await ScratchCluster.form();
@@ -48,7 +48,7 @@ function draft() {
   };
 }
 
-/** What a writer of the bare engine does for one event of the same size: puts it and moves a head that it compares. */
+/** The bare etcd equivalent of appending an event of the same size: a put, and a compare-and-swap of the head. */
 export class BareWriter {
   readonly #quorum: EtcdQuorum;
   #revision = 0n;
@@ -74,7 +74,7 @@ export class BareWriter {
 
 let puts = 0;
 
-/** One key, compared with nothing: what many writers do side by side. */
+/** An unconditional put of one key, as used by concurrent writers. */
 export function barePut(quorum: EtcdQuorum): Promise<unknown> {
   const key = `puts/${String(puts++).padStart(16, '0')}`;
   return quorum.txn({

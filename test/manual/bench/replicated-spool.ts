@@ -1,6 +1,6 @@
 /**
- * P20: 250 only when two gateways hold the mail, against a gateway on its own: throughput, and the time to 250 of one
- * mail after the other. Two gateways of one cluster, one voter and one follower; both sides pass mail to the same sink.
+ * P20: replying 250 only once two gateways have the message, against a standalone gateway. Measures throughput and the
+ * time to 250 for sequential messages. The cluster has one voter and one follower; both sides deliver to the same sink.
  */
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import { ScratchCluster } from '../../support/cluster/run-cluster.ts';
@@ -58,7 +58,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-/** Median time to 250 of one mail after the other, on one connection. */
+/** The median time to 250 for sequential messages on one connection. */
 async function ackMs(port: number, mails: number): Promise<number> {
   const connection = new SMTPConnection({ host: '127.0.0.1', port, ignoreTLS: true, name: 'client.example' });
   await new Promise<void>((resolve, reject) => {

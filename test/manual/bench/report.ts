@@ -1,4 +1,4 @@
-/** The table of a run: on the terminal, and as the measured part of docs/reference/benchmarks.md. */
+/** Formats the results of a run for the terminal and for the measured section of docs/reference/benchmarks.md. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
@@ -39,7 +39,7 @@ export function tableOf(rows: readonly BenchRow[]): string {
   );
 }
 
-/** Date, commit, machine: without them a figure says nothing. */
+/** The date, commit and machine, without which the figures are meaningless. */
 function circumstances(): string {
   const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim();
   const load = readFileSync('/proc/loadavg', 'utf8').split(' ')[0];
@@ -48,7 +48,7 @@ function circumstances(): string {
   return `${date} UTC, commit ${commit}, ${cpus().length} cores (${cpus()[0]?.model.trim()}), ${memory} GB, load average ${load} at the end, Node ${process.versions.node}.`;
 }
 
-/** Replaces the measured part. */
+/** Replaces the measured section. */
 export function writeReport(rows: readonly BenchRow[]): void {
   const before = readFileSync(FILE, 'utf8');
   const [from, to] = [before.indexOf(BEGIN), before.indexOf(END)];

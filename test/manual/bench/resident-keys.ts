@@ -1,5 +1,5 @@
 /**
- * P3 with resident keys: S/MIME sign + encrypt end to end, RSA-2048, with the sender's signing key in SoftHSM, against a sender of the
+ * P3 with HSM keys: S/MIME sign + encrypt end to end with an RSA-2048 signing key in SoftHSM, against a sender on the
  * same gateway whose key is in the log.
  */
 import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
@@ -34,7 +34,7 @@ export async function residentKeysRow(): Promise<BenchRow> {
     const send = (from: string, mails: number): Promise<number> =>
       throughput({ port, sink, mails, from, to: PARTNER, keepConnections: true });
 
-    await send(IN_LOG, WARM_UP_MAILS); // The first mail of each makes the keys.
+    await send(IN_LOG, WARM_UP_MAILS); // Each sender's first message generates the keys.
     const choice = { authorities: false, signing: true, decryption: false, dkim: false };
     await admin.change('residentKeys.choose', { ...choice, reason });
     await send(IN_TOKEN, WARM_UP_MAILS);

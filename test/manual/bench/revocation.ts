@@ -1,4 +1,4 @@
-/** P29: a revocation list of half a million certificates, as the largest public authorities have: read, and asked. */
+/** P29: parsing and querying a CRL with half a million entries, the size of those from the largest public CAs. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes, sign } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

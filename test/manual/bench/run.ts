@@ -1,7 +1,8 @@
 /**
- * `npm run bench [-- NAME …] [--write] [--against COMMIT]`: the short set, or some of it, as one table; `--write` puts it into
- * docs/reference/benchmarks.md; `--against` compares with an earlier version instead. `growth` stands for all names that begin with it.
- * Needs Postfix (with smtp-source and smtp-sink), OpenSSL, GnuPG, qpdf, etcd and root, and npm for Haraka.
+ * `npm run bench [-- NAME …] [--write] [--against COMMIT]` runs the short set, or the named benchmarks, and prints one
+ * table. `--write` puts the table into docs/reference/benchmarks.md, and `--against` compares with an earlier version
+ * instead. `growth` selects all names that start with it. Needs Postfix (with smtp-source and smtp-sink), OpenSSL,
+ * GnuPG, qpdf, etcd and root, and npm for Haraka.
  */
 import { parseArgs } from 'node:util';
 import { buildProgram } from '../../support/build-program.ts';
@@ -57,7 +58,7 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 const names = asked.length > 0 ? asked : Object.keys(BENCHES);
-if (!buildProgram()) process.exit(1); // What is measured is what is installed.
+if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 if (values.against !== undefined) {
   const { benchAgainst } = await import('./against.ts');
   console.log(tableOf(await benchAgainst(values.against)));

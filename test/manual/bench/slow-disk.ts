@@ -1,6 +1,6 @@
 /**
- * P19: mails accepted a second where each sync of the disk takes 20 ms longer, by 20 connections. One sync has to serve all that
- * wait at the same moment. A library that is loaded before libc makes the disk slow, so it needs `gcc`.
+ * P19: messages accepted per second over 20 connections when each disk sync takes 20 ms longer. One sync has to serve
+ * all concurrent writers. A preloaded library slows the disk down, so this needs `gcc`.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ int fsync(int fd) { return late("fsync", fd); }
 int fdatasync(int fd) { return late("fdatasync", fd); }
 `;
 
-/** Until the last 250; delivery goes on meanwhile. */
+/** Measures until the last 250; delivery continues in the background. */
 async function accepted(port: number): Promise<number> {
   const args = ['-d', '-s', CONNECTIONS, '-m', MAILS, '-l', 10240, '-f', SENDER, '-t', PARTNER];
   const started = performance.now();

@@ -1,4 +1,7 @@
-/** Alice and her partner Bob with RSA keys of two sizes, and `in.eml`, a mail that he has signed and encrypted for her. */
+/**
+ * Alice and the external user Bob, with RSA keys of two sizes, and `in.eml`, a message that he has signed and encrypted
+ * for her.
+ */
 import { writeFileSync } from 'node:fs';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { importFile } from './bench-gateway.ts';

@@ -1,6 +1,7 @@
 /**
- * P3, P4, P6: S/MIME end to end. Out: signed and encrypted with RSA-2048 and RSA-3072, against Postfix with an
- * `openssl cms` filter of 8 processes. In: decrypted, verified, path of the partner's CA checked, against the way out.
+ * P3, P4, P6: S/MIME end to end. Outgoing: sign and encrypt with RSA-2048 and RSA-3072, against Postfix with an
+ * 8-process `openssl cms` filter. Incoming: decrypt, verify and validate the certificate path, against the outgoing
+ * rate.
  */
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { benchGateway, protectedBy } from './bench-gateway.ts';
@@ -12,8 +13,8 @@ import { postfixPeer } from './peer-postfix.ts';
 import { importSmimePeople, makeSmimePeople } from './smime-people.ts';
 
 const ROUNDS = 3;
-const MAILS = 400; // A second or two of the product.
-const MAILS_OF_FILTER = 120; // It is slow; its rate does not depend on the count.
+const MAILS = 400; // A second or two for the gateway.
+const MAILS_OF_FILTER = 120; // The filter is slow, and its rate does not depend on the count.
 const WARM_UP_MAILS = 1000;
 
 const opensslFilter = (ca: MailAuthority, bits: number): string =>

@@ -1,7 +1,8 @@
 /**
- * P33: from the command to "Sealgate is ready" and to the first accepted mail, and the processor time of each process until then.
+ * P33: the time from the command to "Sealgate is ready" and to the first accepted message, and each process's CPU time
+ * until then.
  *
- * The built program is started as the package's `sealgate` starts it. A first start begins with no data folder.
+ * The built program is started the way the package's `sealgate` starts it. A first start has no data folder.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,11 +22,11 @@ const MAIL = `From: ${SENDER}\r\nTo: ${PARTNER}\r\nSubject: first\r\n\r\nThe fir
 interface Start {
   readonly readyS: number;
   readonly acceptedS: number;
-  /** By process, until it is ready. */
+  /** Per process, until the gateway is ready. */
   readonly cpuMs: ReadonlyMap<string, number>;
 }
 
-/** Of the threads that run now (proc_pid_stat(5) counts in hundredths of a second only). */
+/** Sums the running threads, because proc_pid_stat(5) has a resolution of only 10 ms. */
 function cpuMsOf(pid: number): number {
   const nanoseconds = readdirSync(`/proc/${pid}/task`).map((thread) =>
     Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10),
@@ -52,7 +53,7 @@ async function accepted(port: number, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** `then`: while it runs. */
+/** `then` runs while the gateway is up. */
 async function timedStart(gateway: Gateway, then: () => Promise<void> = async () => {}): Promise<Start> {
   const signal = AbortSignal.timeout(READY_MS);
   const beganMs = performance.now();

@@ -1,6 +1,6 @@
 /**
- * R9: a gateway is killed with mails in its queue: seconds until another gateway has delivered the last one that it had
- * accepted. With the lease of production (15 s), which has to run out first.
+ * R9: a gateway is killed with messages in its queue. Measures the seconds until another gateway has delivered the last
+ * of them, including the production lease (15 s), which has to expire first.
  */
 import { addDomain, ScratchCluster } from '../../support/cluster/run-cluster.ts';
 import { lose } from '../../support/fault/cluster-nemesis.ts';

@@ -1,13 +1,13 @@
-/** What each figure has to reach (`must`) and where it is going (`aim`). */
+/** The required value (`must`) and the goal (`aim`) of each figure. */
 import type { BenchRow } from './bench-row.ts';
 
 export interface Target {
   readonly id: string;
-  /** Part of the row's measure, where one id has several rows. */
+  /** A substring of the row's measure, for IDs that have several rows. */
   readonly measure: string;
   readonly must: number;
   readonly aim: number;
-  /** Whether more or less is better, of `ratio`. */
+  /** Whether a higher or a lower `ratio` is better. */
   readonly better: 'more' | 'less';
 }
 
@@ -27,7 +27,7 @@ const less = (id: string, measure: string, must: number, aim: number): Target =>
 });
 
 const TARGETS: readonly Target[] = [
-  // Pass-through, connections kept; a connection per mail.
+  // Pass-through with persistent connections; with one connection per message.
   more('P1', 'Haraka', 0.8, 1.5),
   more('P1', 'Postfix', 1, 1.5),
   more('P2', 'Haraka', 1, 1.5),
@@ -38,7 +38,7 @@ const TARGETS: readonly Target[] = [
   more('P4', '', 6, 12),
   more('P5', '', 6, 15),
   more('P6', '', 1, 1.3),
-  // Processor time of a mail, all processes.
+  // CPU time per message, all processes.
   less('P26', 'against Postfix', 1, 0.67),
   less('P26', 'passed on', 3.3, 1.8),
   less('P26', 'S/MIME', 4.9, 3),
@@ -48,24 +48,24 @@ const TARGETS: readonly Target[] = [
   more('P7', 'RSA-3072', 0.82, 0.92),
   more('P8', '', 1.7, 1.9),
   more('P9', '', 3, 6),
-  // Signatures by a security module.
+  // HSM signatures.
   more('P10', 'signatures', 0.7, 0.9),
   less('P10', 'event loop', 20, 10),
-  // Time to 250 and to delivery under load; time to 250 at rest.
+  // Time to 250 and to delivery under load; time to 250 when idle.
   less('P11', 'ack', 15, 8),
   less('P11', 'delivery, pass-through', 40, 15),
   less('P11', 'delivery, S/MIME', 50, 20),
   less('P12', '', 3, 1.5),
   // A slow disk.
   more('P19', '', 300, 600),
-  // Memory for large mails; at rest.
+  // Memory for large messages; when idle.
   less('P13', 'above idle', 150, 64),
   less('P13', '100 MB', 1.1, 1.1),
   less('P14', '', 280, 250),
   // Replay of the log.
   less('P15', 'replay', 2, 1.2),
   less('P15', 'snapshot', 1, 1),
-  // Time of a commit; commits a second; leader killed.
+  // Commit latency; commits per second; leader killed.
   less('P16', 'p50', 2, 1.2),
   less('P16', 'p99', 3, 1.2),
   more('P17', '', 0.5, 2),
@@ -73,47 +73,47 @@ const TARGETS: readonly Target[] = [
   // A second copy before 250.
   more('P20', 'throughput', 0.5, 0.8),
   less('P20', 'p50', 3, 1.5),
-  // Decision by the rules.
+  // Rule evaluation.
   less('P22', '', 5, 1),
-  // Growth, as the exponent of the size: no faster than the work, and not at all with what a mail has nothing to do with.
+  // Scaling exponents: cost grows no faster than the work, and not at all with data that is unrelated to the message.
   less('P27', 'by recipients', 1.1, 1),
   less('P27', 'by kilobytes', 1.1, 1),
   less('P27', 'by rules', 1.1, 1),
   less('P27', 'a search', 0.5, 0.1),
   less('P27', '', 0.1, 0.05),
-  // Revocation lists of strangers.
+  // External CRLs.
   less('P29', 'read', 1, 0.5),
   less('P29', 'looked up', 50, 10),
-  // Certificates of 10,000 people issued anew: within a morning, better an hour; with keys that are there, minutes.
+  // Reissuing certificates for 10,000 users: within a morning, ideally an hour; with existing keys, minutes.
   more('P31', ', new', 0.9, 2.8),
   more('P31', 'kept', 10, 50),
-  // 100,000 people of a directory: the first time with a seat for each, then each hour.
+  // 100,000 directory users: the first sync, which licenses each one, and then the hourly one.
   less('P32', 'memory', 1500, 500),
   less('P32', 'first', 300, 60),
   less('P32', 'unchanged', 60, 20),
   // A search in a million traces.
   less('P23', '', 300, 100),
-  // 100,000 waiting mails.
+  // 100,000 queued messages.
   less('P21', 'start', 15, 3),
   less('P21', 'memory', 300, 50),
   less('P21', 'delivery', 2, 1),
   less('P21', 'list', 300, 100),
-  // 100,000 partners.
+  // 100,000 external users.
   less('P24', 'start', 10, 2),
   less('P24', 'memory', 300, 100),
   less('P24', 'look-up', 1, 1),
   less('P24', 'search', 300, 100),
-  // Size and speed of the admin page, and of those for partners.
+  // Size and speed of the admin UI and of the pages for external users.
   less('P25', 'the overview with all it loads', 500, 250),
   less('P25', 'gzip', 150, 75),
   less('P25', 'paint', 1500, 750),
-  // Mails a second into the mailboxes of a webmail server; what they leave in its memory.
+  // Messages per second into the mailboxes of a webmail server, and the memory that they leave behind.
   more('P28', 'mailboxes', 50, 100),
   less('P28', 'memory', 100, 50),
   // Start of a gateway, on two cores.
   less('P33', 'processor', 5, 3),
   less('P33', '', 3, 1.5),
-  // Takeover of a dead gateway's mails, with leases of 15 s.
+  // Takeover of a dead gateway's messages, with 15 s leases.
   less('R9', '', 25, 20),
 ];
 

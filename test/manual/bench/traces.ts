@@ -1,4 +1,4 @@
-/** P23: searches in the traces of a million mails, as people ask for them: by address, id, state, rule, time, and several at once. */
+/** P23: typical searches in the traces of a million messages, by address, ID, state, rule and time, and in combination. */
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const EVERY_MS = 5_000; // A million in two months.
 const QUESTIONS = 400;
 const ROUNDS = 3;
 
-/** When the first mail came, and how long after it each next one. */
+/** When the first message arrived, and the interval between messages. */
 interface Timing {
   readonly startMs: number;
   readonly everyMs: number;
@@ -72,7 +72,7 @@ function recordsOf(
   };
 }
 
-/** Of the mails numbered `first` to before `end`. */
+/** Appends the traces of the messages numbered [first, end). */
 export async function appendTraces(
   folder: string,
   first: number,
@@ -96,7 +96,7 @@ export async function appendTraces(
   await Promise.all(files.map(([, file]) => finished(file.end())));
 }
 
-/** What people type, in turns; each about other mails. */
+/** Cycles through typical queries, each for different messages. */
 export function question(n: number, mails: number, { startMs, everyMs }: Timing): Partial<TraceSearch> {
   const mail = (n * 7_368_787) % mails;
   const atMs = startMs + mail * everyMs;

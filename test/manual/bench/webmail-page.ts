@@ -1,4 +1,4 @@
-/** P25 of webmail: a letter in its mailbox, as a partner sees it after she has signed in. */
+/** P25 for webmail: the page of a message, as an external user sees it after signing in. */
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { mailboxStage } from '../../support/node/partners/webmail/mailbox-stage.ts';
 import type { BenchRow } from './bench-row.ts';

@@ -1,6 +1,6 @@
 /**
- * P28: mails into the mailboxes of a webmail server as it is installed, each on its disk before it is acknowledged, and what its memory
- * grows by meanwhile. 10,000 mailboxes; a gateway gives the mails on as many connections as it has for one destination.
+ * P28: the rate of durable delivery into 10,000 mailboxes on an installed webmail server, and the growth of its memory
+ * meanwhile. The gateway uses its usual number of connections for one destination.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -38,11 +38,11 @@ export async function bench(): Promise<BenchRow[]> {
   writeFileSync(file, stringify({ hostname: 'mail.example.org', data: 'data', webmail }));
   const server = spawn(process.execPath, [PROGRAM, 'webmail', '--config', file], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, UV_THREADPOOL_SIZE: '16' }, // As its unit has it.
+    env: { ...process.env, UV_THREADPOOL_SIZE: '16' }, // As in its systemd unit.
   });
   try {
     const way = await paired(server);
-    await deliver(way, MAILBOXES, 'first'); // Makes the mailboxes.
+    await deliver(way, MAILBOXES, 'first'); // Creates the mailboxes.
     const before = memoryMb(server);
     const rates: number[] = [];
     for (let round = 0; round < ROUNDS; round++) rates.push(await deliver(way, MAILS, `round-${round}`));
@@ -76,7 +76,7 @@ async function paired(server: ChildProcess): Promise<WebmailRoute> {
   return way;
 }
 
-/** Gives the mails a second. */
+/** Returns messages per second. */
 async function deliver(way: WebmailRoute, mails: number, name: string): Promise<number> {
   const sealed = randomBytes(MAIL_BYTES);
   let next = 0;

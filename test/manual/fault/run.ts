@@ -1,12 +1,12 @@
 /**
- * `npm run fault`: the long fault runs, each with its seed, so that it can be played again.
+ * `npm run fault`: the long fault injection runs. Each has a seed, so that it can be reproduced.
  *
- *   run.ts [kills] [seed]           default: 300 kills, a seed of the moment
- *   run.ts fuzz [seconds] [seed]    every reader of hostile octets; default: 120 seconds each
+ *   run.ts [kills] [seed]           default: 300 kills and a fresh seed
+ *   run.ts fuzz [seconds] [seed]    every parser of untrusted input; default: 120 seconds each
  *   run.ts simulation [runs] [seed] the replicated log under simulation; default: 10,000 runs
  *   run.ts cluster-partition|-pause|-lost|-replacement|-return|-drain|-control [rounds] [seed]
- *                                   three gateways, default: as many rounds as cluster-runs.ts says; control: the second
- *                                   copy is off, and the run fails unless it sees lost mails
+ *                                   three gateways; default: the rounds in cluster-runs.ts. `control` disables the
+ *                                   second copy, and fails unless it detects lost messages
  */
 import { spawnSync } from 'node:child_process';
 import { CLUSTER_RUNS, runCluster } from '../../support/fault/cluster-runs.ts';
@@ -58,7 +58,7 @@ if (clusterRun) {
 
 const KILLS = Number(process.argv[2] ?? 300);
 const SEED = Number(process.argv[3] ?? Date.now() % 1_000_000);
-const KILLS_PER_GATEWAY = 50; // Then a fresh one: its mails are compared one by one, in memory.
+const KILLS_PER_GATEWAY = 50; // After this a fresh gateway is used, because its messages are compared one by one in memory.
 const BUDGET_MS = 15 * 60_000;
 const SPOOL_RUNS = Math.min(KILLS, 200); // Kills exactly at the N-th sync.
 

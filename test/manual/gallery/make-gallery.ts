@@ -1,8 +1,8 @@
 /**
- * The pictures of docs/reference/pdf-gallery.md: the mails of test/support/fixtures/gallery as PDFs by both renderers, the first pages of
- * the mail side by side. Needs Debian's chromium and poppler-utils.
+ * Generates the images in docs/reference/pdf-gallery.md: the messages in test/support/fixtures/gallery as PDFs from
+ * both renderers, with their first pages side by side. Needs Debian's chromium and poppler-utils.
  *
- *   node deploy/run.mjs test/manual/gallery/make-gallery.ts [beginning of a name]
+ *   node deploy/run.mjs test/manual/gallery/make-gallery.ts [name prefix]
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,9 +16,9 @@ import { browserHere } from '../../support/node/formats/render/browser-here.ts';
 
 const MAILS = new URL('../../support/fixtures/gallery/', import.meta.url);
 const PICTURES = `${import.meta.dirname}/../../../docs/images/pdf/`;
-/** Text can be read, and a picture stays below 60 KB. */
+/** Keeps the text legible and each image below 60 KB. */
 const DOTS_PER_INCH = '58';
-/** Behind the cover. */
+/** The page after the cover. */
 const PAGE = '2';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-gallery-'));

@@ -1,4 +1,4 @@
-/** What a gateway takes at one moment: memory, descriptors and threads of each process, files and octets of each folder. */
+/** A snapshot of a gateway's resource use: memory, descriptors and threads per process, and files and bytes per folder. */
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -16,8 +16,8 @@ export interface Gauge {
 const MB = 1_000_000;
 
 /**
- * For NODE_OPTIONS: each thread that runs JavaScript prints every so often what it holds after a whole collection.
- * Without the contents of buffers: those of the large mails under way would hide all else, and `own memory MB` has them.
+ * For NODE_OPTIONS: each JavaScript thread periodically prints its heap size after a full garbage collection. Buffer
+ * contents are excluded, because large messages in flight would mask everything else and `own memory MB` covers them.
  */
 export function heapProbe(everyMs: number): string {
   const source = `
@@ -32,7 +32,7 @@ export function heapProbe(everyMs: number): string {
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;
 }
 
-/** `printed`: by the gateway, since the last time. */
+/** `printed` is the gateway's output since the last call. */
 export function readGauges(gateway: Gateway, printed: string): Gauge[] {
   const ofProcesses = [...processesOf(gateway)].flatMap(([of, pid]): Gauge[] => {
     const memory = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
@@ -56,7 +56,7 @@ export function readGauges(gateway: Gateway, printed: string): Gauge[] {
   return [...ofProcesses, ...ofFolders(gateway.layout.root)];
 }
 
-/** Each folder of the data folder, and each one in these, with all that is below it. */
+/** Recursive totals for the first two levels of the data folder. */
 function ofFolders(root: string): Gauge[] {
   const sizes = new Map<string, number[]>();
   const walk = (folder: string): void => {

@@ -1,11 +1,12 @@
 /**
- * What has grown during a soak, and whether it may. The first third is left out: code is compiled and caches fill. Of the second and
- * the last third the lower quartiles are compared, for a large mail under way lifts single samples, and a leak lifts all.
+ * Detects growth during a soak test and decides whether it is acceptable. The first third is ignored, because code is
+ * being compiled and caches are filling. The lower quartiles of the second and last thirds are compared, because a
+ * large message in flight raises single samples whereas a leak raises all of them.
  */
 import type { Gauge, Unit } from './gauges.ts';
 
 export interface Sample {
-  /** Since the beginning. */
+  /** Since the start of the run. */
   readonly mails: number;
   readonly changes: number;
   readonly gauges: readonly Gauge[];
@@ -19,18 +20,18 @@ export interface Growth {
   readonly allowed: number;
 }
 
-/** The same for a run of any length: the longer it is, the smaller the leak that it finds. */
+/** Independent of the run's length, so a longer run finds smaller leaks. */
 const NOISE: Readonly<Record<Unit, number>> = {
   'heap MB': 1.5,
   'own memory MB': 25,
-  'PSS MB': Number.POSITIVE_INFINITY, // Only shown: it changes with what other programs share.
+  'PSS MB': Number.POSITIVE_INFINITY, // Only reported, because it depends on what other programs share.
   descriptors: 10,
   threads: 4,
   files: 20,
   'disk MB': 2,
 };
 
-/** What is kept on purpose, in octets for each mail and each change. */
+/** Data that is retained by design, in bytes per message and per change. */
 const KEPT: Readonly<Record<string, { readonly mail: number; readonly change: number }>> = {
   'trace/': { mail: 3000, change: 500 },
   'web/trace-index/': { mail: 5000, change: 0 },
@@ -38,14 +39,17 @@ const KEPT: Readonly<Record<string, { readonly mail: number; readonly change: nu
   'ledger/log/': { mail: 0, change: 4000 },
 };
 
-/** What the gateway itself keeps below a ceiling: the queue's journal until it is rewritten, spare files. */
+/** What the gateway itself caps: the queue's journal until it is compacted, and spare files. */
 const CEILINGS: Readonly<Record<string, Partial<Record<Unit, number>>>> = {
   'queue/state/': { 'disk MB': 30 },
   'queue/spare/': { files: 1024, 'disk MB': 135 },
   'spool/spare/': { files: 1024, 'disk MB': 135 },
 };
 
-/** Octets of heap for the id of each mail that has left; the queue's journal has so many at most (node/mail/send/queue/state-journal.ts). */
+/**
+ * Heap bytes for the ID of each delivered message. The queue's journal caps their number
+ * (node/mail/send/queue/state-journal.ts).
+ */
 const ID_BYTES: Readonly<Record<string, number>> = { send: 300, web: 150 };
 const IDS_MAX = 100_000;
 
@@ -67,7 +71,7 @@ export function growthIn(samples: readonly Sample[]): Growth[] {
   return [...all.values()].flatMap((gauge) => {
     const { of, unit } = gauge;
     const earlier = valuesOf(middle, gauge);
-    if (earlier.length === 0 && unit === 'heap MB') return []; // A new thread; `threads` counts it.
+    if (earlier.length === 0 && unit === 'heap MB') return []; // A new thread, which `threads` accounts for.
     const { mail = 0, change = 0 } = KEPT[of] ?? {};
     // Their files have a megabyte or more.
     const ids = unit === 'heap MB' ? (ID_BYTES[of] ?? 0) * Math.min(more('mails'), IDS_MAX) : 0;

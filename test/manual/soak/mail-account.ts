@@ -1,20 +1,20 @@
-/** Sends mails and is their next hop, so that it knows what became of each. Keeps only those that are under way. */
+/** Sends messages and acts as their next hop, so that it knows the outcome of each. Only messages in flight are kept in memory. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { SMTPServer } from 'smtp-server';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { DEFERRED, type MailKind, PDF_SENDER, REFUSED } from './mail-kinds.ts';
 
-const UNDER_WAY_MAX = 200; // A gateway that is slower than the load is waited for.
+const UNDER_WAY_MAX = 200; // The sender waits for a gateway that cannot keep up.
 const AT_ONCE = 8;
 const LOST_AFTER_MS = 600_000;
-const STRIDE = 7919; // A prime: the kinds take turns, instead of coming in blocks.
+const STRIDE = 7919; // A prime, so that the kinds are interleaved instead of sent in blocks.
 
 const refusal = (responseCode: number, text: string): Error =>
   Object.assign(new Error(text), { responseCode });
 
 export class MailAccount {
-  /** By kind: mails that have arrived once, and as they should. */
+  /** Per kind: the messages that arrived exactly once and as expected. */
   readonly arrived = new Map<string, number>();
   sent = 0;
   readonly #underWay = new Map<number, { kind: MailKind; sinceMs: number }>();
@@ -41,7 +41,7 @@ export class MailAccount {
     this.#server.on('error', (error) => fault(`next hop: ${error.message}`));
   }
 
-  /** Gives the port. */
+  /** Returns the port. */
   async listen(): Promise<number> {
     await new Promise<void>((resolve) => this.#server.listen(0, '127.0.0.1', resolve));
     return (this.#server.server.address() as { port: number }).port;
@@ -51,7 +51,7 @@ export class MailAccount {
     return new Promise((resolve) => this.#server.close(() => resolve()));
   }
 
-  /** Resolves when `end` has come and no mail is under way any more. */
+  /** Resolves once `end` has passed and no message is in flight. */
   async send(
     gateway: Gateway,
     kinds: readonly MailKind[],

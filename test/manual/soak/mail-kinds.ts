@@ -1,4 +1,4 @@
-/** The mails of a soak: what is sent, how often, and what has to arrive. */
+/** The messages of a soak test: what is sent, how often, and what must arrive. */
 import { readFileSync } from 'node:fs';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -7,24 +7,24 @@ import { gpgHome } from '../bench/gpg-home.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';
 import { importSmimePeople, makeSmimePeople } from '../bench/smime-people.ts';
 
-/** In every mail: it is there to read, or it must not be. */
+/** Included in every message, to check whether it is readable on arrival. */
 const LINE = 'A line of an ordinary mail, with an end and some text in it.\r\n';
 const TEXT = 'A line of an ordinary mail';
 const [ALICE, BOB] = ['alice2048@example.org', 'bob2048@partner.example'];
-/** Gets the one mail that answers none: the password of the PDFs. */
+/** Receives the only unsolicited message: the PDF password. */
 export const PDF_SENDER = 'clinic@example.org';
 export const [REFUSED, DEFERRED] = ['nobody', 'later'];
 
 export interface MailKind {
   readonly name: string;
-  /** How many of a round of mails. */
+  /** The number of such messages per round. */
   readonly share: number;
   readonly zone: 'inside' | 'outside';
   readonly from: string;
   to(serial: number): string;
-  /** Header fields of its own, and the body. */
+  /** Additional header fields and the body. */
   readonly entity: string;
-  /** It ends as a report to its sender. */
+  /** It is expected to bounce. */
   readonly comesBack?: true;
   arrivesAs(text: string): boolean;
 }
@@ -50,13 +50,13 @@ const isOpen = (text: string): boolean => text.includes(TEXT);
 const closedAs = (type: string) => (text: string) => text.includes(type) && !isOpen(text);
 const withCrLf = (text: string): string => text.replace(/\r?\n/g, '\r\n');
 
-/** Gives the gateway the keys of its people and of their partners. */
+/** Gives the gateway the keys of its internal and external users. */
 export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
   const out = { zone: 'inside', from: SENDER, entity: plain(10), arrivesAs: isOpen } as const;
   const smime = { ...out, from: ALICE, to: () => BOB, arrivesAs: closedAs('application/pkcs7-mime') };
   const openPgp = { ...out, to: () => PARTNER, arrivesAs: closedAs('BEGIN PGP MESSAGE') };
   const into = { zone: 'outside', arrivesAs: isOpen } as const;
-  // Never the same address twice, and many domains: what remembers them must forget them, too.
+  // Never repeats an address and uses many domains, so that any cache of them has to evict entries.
   const anybody = (serial: number): string => `person-${serial}@domain-${serial % 1000}.example`;
   return [
     { ...out, name: 'passed on', share: 60, to: anybody, entity: plain(2) },

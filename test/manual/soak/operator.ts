@@ -1,4 +1,7 @@
-/** Somebody at the admin page during a soak: looks at what the pages ask for, releases held mail, and changes things. */
+/**
+ * Simulates an administrator during a soak test, who runs the admin UI's queries, releases quarantined messages and
+ * changes settings.
+ */
 
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { IDLE_HEADER } from '#node/admin/server/api/request-guard.ts';
@@ -22,9 +25,9 @@ const UNAUTHORIZED = 401;
 const reason = 'soak';
 
 export interface Operator {
-  /** One page, and now and then a change. Rejects when the gateway refuses. */
+  /** Visits one page and occasionally makes a change. Rejects if the gateway refuses. */
   turn(): Promise<void>;
-  /** What an open page asks for while nobody touches it. */
+  /** The polling of an open, idle page. */
   glance(): Promise<void>;
   changes(): number;
 }
@@ -32,7 +35,7 @@ export interface Operator {
 export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Operator> {
   const page = webClient(webUrl);
   const shown = (): string => /First sign-in: name admin, password (\S+)\s/.exec(output())?.[1] ?? '';
-  await until(() => shown() !== '', SHOWN_MS, output); // It comes after the page answers.
+  await until(() => shown() !== '', SHOWN_MS, output); // It is printed only after the admin UI starts responding.
   await page.signIn('admin', shown());
   const { error } = await page.mutate('session.changePassword', { current: shown(), next: PASSWORD });
   if (error) throw new Error(`the first password was not changed: ${error.message}`);
@@ -42,7 +45,7 @@ export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Op
   async function look(procedure: string, input?: unknown): Promise<unknown> {
     let answer = await page.query(procedure, input);
     if (answer.status === UNAUTHORIZED) {
-      await page.signIn('admin', PASSWORD); // A session ends within the day.
+      await page.signIn('admin', PASSWORD); // A session expires within a day.
       answer = await page.query(procedure, input);
     }
     if (answer.status !== 200) throw new Error(`${procedure}: ${answer.status} ${answer.error?.message}`);

@@ -1,6 +1,7 @@
 /**
- * `npm run soak [-- --minutes N] [--rate MAILS_A_SECOND]`: a day of mixed load on one gateway, on loopback. Fails when a mail is
- * lost, doubled or wrongly protected, when anything grows, or when the gateway writes at rest. Needs root, OpenSSL and GnuPG.
+ * `npm run soak [-- --minutes N] [--rate MAILS_A_SECOND]` runs a day of mixed load against one gateway on loopback. It
+ * fails if a message is lost, duplicated or wrongly protected, if any resource grows, or if the idle gateway writes.
+ * Needs root, OpenSSL and GnuPG.
  */
 import { parseArgs } from 'node:util';
 import { buildProgram } from '../../support/build-program.ts';
@@ -16,7 +17,7 @@ if (!(minutes > 0 && perSecond > 0)) {
   console.error('--minutes and --rate take a number above 0');
   process.exit(2);
 }
-if (!buildProgram()) process.exit(1); // What is measured is what is installed.
+if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 const { soak } = await import('./soak.ts');
 
 let faults = 0;

@@ -1,4 +1,4 @@
-/** One soak: a gateway under mixed load for a time, then at rest. */
+/** One soak test: a gateway under mixed load, and then idle. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { poll } from '#node/platform/runtime/poll.ts';
@@ -15,13 +15,13 @@ import { type Operator, operatorOf } from './operator.ts';
 const SAMPLES = 60;
 const TURN_MS = 1000;
 const RETRY_MS = 5000;
-const REST_MS_MAX = 70 * 60_000; // Longer than the hourly chores pause.
-const SETTLE_MS = 300_000; // Counts are saved, the log is signed and spare files are removed within minutes of the last mail.
+const REST_MS_MAX = 70 * 60_000; // Longer than the interval of the hourly background jobs.
+const SETTLE_MS = 300_000; // Counters are saved, the log is signed and spare files are removed within minutes of the last message.
 
 export interface SoakPlan {
   readonly forMs: number;
   readonly perSecond: number;
-  /** Each fault is told at once; the run goes on. */
+  /** Each fault is reported immediately, and the run continues. */
   readonly fault: (text: string) => void;
 }
 
@@ -29,7 +29,7 @@ export interface SoakResult {
   readonly arrived: ReadonlyMap<string, number>;
   readonly changes: number;
   readonly growth: readonly Growth[];
-  /** For how long nothing was to be written afterwards. */
+  /** How long the gateway then had to stay idle without writing. */
   readonly restMs: number;
 }
 
@@ -89,7 +89,7 @@ async function underLoad(
   return samples;
 }
 
-/** No mail is left, and nothing is written, though a page is open and a collector asks. */
+/** Checks that no messages remain and nothing is written, even with an open admin UI and a metrics collector polling. */
 async function atRest({ layout }: Gateway, operator: Operator, restMs: number): Promise<void> {
   const folders = [
     layout.spoolIncoming,

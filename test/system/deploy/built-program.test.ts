@@ -1,4 +1,4 @@
-/** What the processes of `dist/` load at their start, and so keep in memory for as long as they run. */
+/** What the processes in `dist/` load at startup, and therefore keep in memory while they run. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -7,7 +7,7 @@ const NAMES = ['ledger', 'keys', 'receive', 'protect', 'send', 'fetch', 'validat
 
 const read = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
 
-/** Files of `dist/` as `./name.js`, packages, and parts of Node as `node:name`. */
+/** Returns files in `dist/` as `./name.js`, packages by name, and Node built-ins as `node:name`. */
 function loadedBy(name: string): string[] {
   const main = `./${readdirSync('dist').find((file) => file.startsWith('main-'))}`;
   const [, start] =
@@ -34,13 +34,13 @@ describe('a process of the built program', () => {
     ]);
   });
 
-  it('starts without the reader of the settings, unless it changes them', () => {
+  it('starts without the settings parser, unless it changes the settings', () => {
     const reads = (name: string): boolean =>
       loadedBy(name).some((file) => file.startsWith('./load-settings-'));
     assert.deepEqual(NAMES.filter(reads), ['web']);
   });
 
-  it('starts threads of its own version only: their files are named by their content', () => {
+  it('starts only worker threads of its own version, whose files are named by content hash', () => {
     const workers = readdirSync('dist').filter((file) => file.includes('worker'));
     assert.ok(workers.some((file) => file.startsWith('worker-')));
     assert.deepEqual(
@@ -49,12 +49,12 @@ describe('a process of the built program', () => {
     );
   });
 
-  it('keeps licences that stand in comments only', () => {
+  it('keeps licences that appear only in comments', () => {
     const files = loadedBy('web').filter((file) => file.startsWith('./'));
     assert.ok(files.some((file) => read(file).includes('Jon Schlinkert')));
   });
 
-  it('has its text in Latin-1, which V8 keeps with one octet a letter', () => {
+  it('has Latin-1 source text, which V8 stores with one byte per character', () => {
     const files = [...new Set(NAMES.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
     assert.deepEqual(
       files.filter((file) => /[^\0-\xff]/.test(read(file))),

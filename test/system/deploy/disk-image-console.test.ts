@@ -1,4 +1,7 @@
-/** What the console of the disk image asks and shows. The image itself is booted by test/manual/appliance/disk-image.ts. */
+/**
+ * The prompts and the status screen on the disk image's console. The image itself is booted by
+ * test/manual/appliance/disk-image.ts.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { askNetwork } from '../../../deploy/disk-image/console/network-questions.ts';
@@ -16,7 +19,7 @@ async function answering(answers: string[], cards = [ens3]) {
   return { change, problems: problems.length };
 }
 
-describe('the questions for the network', () => {
+describe('the network prompts', () => {
   const right = ['192.0.2.10/24', '192.0.2.1', '192.0.2.53, 2001:db8::53', 'yes'];
   const change = {
     interfaces: [
@@ -45,16 +48,16 @@ describe('the questions for the network', () => {
     ['', 'perhaps'],
   ];
 
-  it('answers each wrong answer with a message, and asks again', async () => {
+  it('explain each invalid answer and ask again', async () => {
     const answers = right.flatMap((one, at) => [...wrong[at]!, one]);
     assert.deepEqual(await answering(answers), { change, problems: wrong.flat().length });
   });
 
-  it('begins again after a no', async () => {
+  it('start again if the summary is declined', async () => {
     assert.deepEqual(await answering(['198.51.100.0/31', '', '', 'no', ...right]), { change, problems: 0 });
   });
 
-  it('offers the card that has a link, and goes back to DHCP', async () => {
+  it('offer the interface that has a link, and can switch back to DHCP', async () => {
     assert.deepEqual(await answering(['eth9', '', 'DHCP', '', 'y'], [ens3, ens4]), {
       change: { interfaces: [{ name: 'ens4', dhcp: true, addresses: [], routes: [] }] },
       problems: 1,
@@ -73,7 +76,7 @@ describe('the screen', () => {
     assert.ok(lines.length <= 24 && lines.every((line) => /^[ -~]{0,79}$/.test(line)));
   });
 
-  it('names only the address that the page listens on, and no TLS that it has not', () => {
+  it('shows only the address that the admin UI listens on, and TLS only if it is enabled', () => {
     const text = screenText(
       { addresses, page: { address: '::1', port: 81, fingerprint: null }, firstPassword: null },
       true,
@@ -81,7 +84,7 @@ describe('the screen', () => {
     assert.deepEqual(text.match(/\S+:\/\/\S+|fingerprint|password/g), ['http://[::1]:81/']);
   });
 
-  it('passes no control character on to the terminal', () => {
+  it('passes no control characters to the terminal', () => {
     const page = { address: 'a\u001b[2J\nb', port: 81, fingerprint: null };
     const text = screenText({ addresses, page, firstPassword: '\u009bx' }, true);
     assert.match(text, /^ +http:\/\/a\?\[2J\?b:81\/$.*password \?x$/ms);

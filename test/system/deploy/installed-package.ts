@@ -1,8 +1,8 @@
 /**
- * Sealgate as somebody has it who installed it with npm, in an empty folder.
+ * Sealgate installed with npm into an empty folder.
  *
- * The program folder belongs to another user than the one who runs it, and there is no npm in his path: nothing is
- * installed or built when it starts.
+ * It runs as a user who does not own the program folder and has no npm on the path, so nothing can be installed or
+ * built at startup.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -30,7 +30,7 @@ chmodSync(folder, 0o755);
 mkdirSync(path);
 symlinkSync(process.execPath, join(path, 'node'));
 
-/** What is set in the environment of the tests would steer the npm that they start. */
+/** The tests' own environment would affect the npm that they start. */
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_')),
 );
@@ -39,7 +39,7 @@ export const npm = (cwd: string, ...words: string[]): string =>
 export const install = (what: string): string =>
   npm(folder, 'install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error', what);
 
-/** Starts it, opens the page, sends a mail in and reads it as the partner. */
+/** Starts the gateway, opens the admin UI, submits a message and reads it as the external recipient. */
 export async function protectsMail(): Promise<void> {
   const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
   const program = [join(folder, 'node_modules/.bin/sealgate')];

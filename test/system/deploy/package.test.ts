@@ -1,5 +1,6 @@
 /**
- * The packed file: what is in it, and that it runs where it is installed.
+ * The npm tarball: its contents, and that it runs once installed.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -9,7 +10,7 @@ import { describe, it } from 'node:test';
 import { folder, install, npm, protectsMail } from './installed-package.ts';
 
 describe('the package', () => {
-  it('holds what runs, and the licences of what is inside', () => {
+  it('contains the program and the licences of everything in it', () => {
     npm('.', 'pack', '--pack-destination', folder);
     install(join(folder, globSync('*.tgz', { cwd: folder })[0]!));
     const files = globSync('**/*.*', { cwd: join(folder, 'node_modules/sealgate') });

@@ -1,4 +1,4 @@
-/** Units of one gateway that start together after an upgrade install the packages once, not at the same time. */
+/** When a gateway's units start together after an upgrade, only one of them installs the packages. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,7 +27,7 @@ const start = (): Promise<number | null> => {
 const calls = (): number => readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n').length;
 
 describe('the launcher', () => {
-  it('installs once for all who start together, and again after a failure, a new lockfile or a removal', async () => {
+  it('installs once for concurrent starts, and again after a failure, a new lockfile or a removal', async () => {
     for (const part of ['bin', 'deploy']) mkdirSync(join(folder, part));
     for (const file of ['deploy/prepare.mjs', 'deploy/node24.mjs']) cpSync(file, join(folder, file));
     writeFileSync(join(folder, 'bin/npm'), NPM, { mode: 0o755 });

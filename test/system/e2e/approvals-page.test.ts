@@ -1,5 +1,5 @@
 /**
- * Two persons' consent in a real browser: a request is approved, an export is asked for, and what needs two is chosen.
+ * Four-eyes approval in a real browser: approving a request, requesting an export, and choosing what needs approval.
  *
  * @story
  */
@@ -10,7 +10,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the page of approvals', () => {
+describe('the approvals page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -21,7 +21,7 @@ describe('the page of approvals', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows what waits, and approves it with a reason', async () => {
+  it('shows a pending request and approves it with a reason', async () => {
     await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
     await page.getByRole('button', { name: 'Approve' }).click();
@@ -31,7 +31,7 @@ describe('the page of approvals', () => {
     assert.equal(web.state.commands.at(-1)?.name, 'approve request');
   });
 
-  it('demands two persons, and then an export is asked for without a password', async () => {
+  it('enables four-eyes approval, after which an export is requested without a password', async () => {
     await page.getByLabel('Export a private key').check();
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByLabel('Reason').fill('rule of the house');
@@ -50,13 +50,13 @@ describe('the page of approvals', () => {
     await page.waitForURL(/approvals$/);
   });
 
-  it('has a page beside it for what ends soon', async () => {
+  it('has a neighbouring page for items that expire soon', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Expiring' }).click();
     await page.getByText('replace the file on disk').waitFor();
   });
 
-  it('makes a custom role, offers it for operators, and removes it', async () => {
+  it('creates a custom role, offers it for administrators, and removes it', async () => {
     await page.goto(`${web.url}/operators/roles`);
     await page.getByRole('button', { name: 'Add role' }).click();
     await page.getByLabel('Role name').fill('Night Shift');
@@ -75,7 +75,7 @@ describe('the page of approvals', () => {
     assert.equal(await page.getByLabel('help-desk').count(), 0);
   });
 
-  it('sorts a long list, and saves what fits the search as a file', async () => {
+  it('sorts a long list and downloads the search results', async () => {
     const admin = web.state.operators.get('admin')!;
     for (let n = 3; n <= 11; n++)
       web.state.operators.set(`desk-${n}`, { ...admin, id: `desk-${n}`, name: '' });
@@ -96,7 +96,7 @@ describe('the page of approvals', () => {
     ]);
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

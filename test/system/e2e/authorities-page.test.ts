@@ -1,5 +1,5 @@
 /**
- * The page of our own certification authorities in a real browser.
+ * The page for the gateway's own CAs in a real browser.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the page of our own authorities', () => {
+describe('the internal CA page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -20,7 +20,7 @@ describe('the page of our own authorities', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows what issues, and makes the next one with a reason', async () => {
+  it('shows the issuing CA and creates its successor with a reason', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Built-in CA' }).click();
     await page.getByText('issues user certificates').waitFor();
@@ -33,7 +33,7 @@ describe('the page of our own authorities', () => {
     assert.deepEqual([name, by?.reason], ['create people', 'the old one ends']);
   });
 
-  it('shows the keys of a mail domain, gives their public part, and replaces or retires them', async () => {
+  it("shows a mail domain's keys, exports their public part, and replaces or retires them", async () => {
     await page.getByText('Domain and company keys').waitFor();
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).click();
@@ -52,7 +52,7 @@ describe('the page of our own authorities', () => {
     }
   });
 
-  it("puts the root's key into a file, and removes it when the file is good", async () => {
+  it('exports the root key to a file, and removes the key once the file is verified', async () => {
     await page.getByRole('button', { name: 'Export to file' }).click();
     await page.getByLabel('File password').fill('for the safe');
     await page.getByLabel('Reason').fill('it belongs into a safe');
@@ -70,7 +70,7 @@ describe('the page of our own authorities', () => {
     await page.getByRole('button', { name: 'Load for one hour' }).waitFor();
   });
 
-  it("asks the company's root for an authority, and installs the answer", async () => {
+  it("requests a subordinate CA from the company's root and installs the certificate", async () => {
     await page.getByRole('button', { name: 'Request CA certificate' }).click();
     await page.getByLabel('Reason').fill('the company has a root');
     const download = page.waitForEvent('download');
@@ -85,7 +85,7 @@ describe('the page of our own authorities', () => {
     await stage.shot('own authorities with cards');
   });
 
-  it('sets how certificates look', async () => {
+  it('sets the certificate profile', async () => {
     await page.getByRole('button', { name: 'Add profile' }).click();
     await page.getByLabel('Validity (days)').fill('365');
     await page.getByRole('combobox', { name: 'Post-quantum keys' }).click();
@@ -100,9 +100,9 @@ describe('the page of our own authorities', () => {
     await page.getByText(/365 days · RSA 3072 .* ML-KEM-768 \+ ML-DSA-65/).waitFor();
   });
 
-  it('connects another authority, and asks it for a certificate', async () => {
+  it('connects an external CA and requests a certificate from it', async () => {
     await page.getByRole('button', { name: 'Connect CA' }).click();
-    // Not the reason below: on a phone the fields above it would be out of sight.
+    // Not the reason field below it, or the fields above would be out of sight on a phone.
     await page.getByRole('dialog').locator('input[type=url]:focus').waitFor();
     await page.getByLabel('EST server URL').fill('https://ca.example/.well-known/est/mail');
     await page.getByLabel('Username').fill('gateway');
@@ -131,7 +131,7 @@ describe('the page of our own authorities', () => {
     await page.getByText('https://acme.example/directory').waitFor();
   });
 
-  it('issues certificates of everybody anew, with progress and a pause', async () => {
+  it('reissues all certificates, with progress and a pause', async () => {
     await page.getByRole('button', { name: 'Reissue' }).click();
     await page.getByText('412 users').waitFor();
     await page.getByLabel('Reason').fill('an incident');
@@ -148,7 +148,7 @@ describe('the page of our own authorities', () => {
     await stage.shot('issued anew');
   });
 
-  it('looks for keys in the security module', async () => {
+  it('searches the HSM for keys', async () => {
     await page.getByRole('button', { name: 'Scan this HSM for keys' }).click();
     await page.getByText('Newly found: 0').waitFor();
     await stage.shot('keys in the module');
@@ -160,7 +160,7 @@ describe('the page of our own authorities', () => {
     await stage.shot('own authorities on a phone');
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -1,5 +1,6 @@
 /**
- * Backups in a real browser: set up with a key that is made there, begun, seen on the overview; and the support bundle.
+ * Backups in a real browser: setup with a generated key, a manual backup and its status on the overview; and the
+ * support bundle.
  *
  * @story
  */
@@ -10,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of backups', () => {
+describe('the backup page', () => {
   let stage: PageStage;
   let page: Page;
   before(async () => {
@@ -27,7 +28,7 @@ describe('the page of backups', () => {
     return { name: file.suggestedFilename(), content: await text(await file.createReadStream()) };
   }
 
-  it('is reached from the overview, and makes a key that age takes', async () => {
+  it('is linked from the overview and generates a key that age accepts', async () => {
     await page.getByText('Backups are not configured').waitFor();
     await page.getByRole('link', { name: 'Plan and history' }).click();
     await page.getByRole('button', { name: 'Set up backups' }).click();
@@ -52,7 +53,7 @@ describe('the page of backups', () => {
     await page.getByText('No backup has passed its restore test yet').waitFor();
   });
 
-  it('makes a backup with a reason, and shows its test here and on the overview', async () => {
+  it('makes a backup with a reason, and shows its verification here and on the overview', async () => {
     await page.getByRole('button', { name: 'Back up now' }).click();
     await page.getByLabel('Reason').fill('before the move');
     await page.getByRole('button', { name: 'Start' }).click();

@@ -1,5 +1,5 @@
 /**
- * Keys and certificates in a real browser: a file with a password, trust with a reason, an export.
+ * Keys and certificates in a real browser: importing a password-protected file, changing trust, and exporting.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the page of keys and certificates', () => {
+describe('the keys and certificates page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -22,7 +22,7 @@ describe('the page of keys and certificates', () => {
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
-  it('asks for the password of a file, shows what to compare, imports, and reports each entry', async () => {
+  it("asks for a file's password, shows the fingerprints to compare, imports it and reports each entry", async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('button', { name: 'Import' }).click();
     const file = { name: 'petra.p12', mimeType: 'application/x-pkcs12', buffer: Buffer.from('x') };
@@ -40,7 +40,7 @@ describe('the page of keys and certificates', () => {
     await page.keyboard.press('Escape');
   });
 
-  it('leaves out what a certificate has not', async () => {
+  it('omits fields that a certificate does not have', async () => {
     const [any] = web.state.certificates.values();
     const server = {
       id: `smime/${'5e'.repeat(32)}`,
@@ -55,7 +55,7 @@ describe('the page of keys and certificates', () => {
     web.state.certificates.delete(server.id);
   });
 
-  it('decides about trust with a reason, and saves an export', async () => {
+  it('changes trust with a reason, and downloads an export', async () => {
     await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
     await page.getByRole('button', { name: 'Trust', exact: true }).click();
     await page.getByLabel('Reason').fill('fingerprint compared');
@@ -69,7 +69,7 @@ describe('the page of keys and certificates', () => {
     assert.equal((await download).suggestedFilename(), 'c.openpgp-armored');
   });
 
-  it('uses a key for a whole domain that it does not name', async () => {
+  it('assigns a key to a whole domain that it does not name', async () => {
     await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
     await page.getByRole('button', { name: 'Assign to address or domain' }).click();
     await page.getByLabel('Address, or a domain for all its addresses').fill('partner.example');
@@ -81,7 +81,7 @@ describe('the page of keys and certificates', () => {
     assert.deepEqual([name, by?.reason], ['assign partner.example', 'their gateway opens for all']);
   });
 
-  it('chooses algorithms and the form of mail for a partner', async () => {
+  it('sets the algorithms and message format for an external user', async () => {
     await page.goto(`${web.url}/certificates/smime/${'1a'.repeat(32)}`);
     await page.getByRole('button', { name: 'Choose algorithms' }).click();
     await page.getByRole('combobox', { name: 'Profile' }).click();
@@ -96,7 +96,7 @@ describe('the page of keys and certificates', () => {
     assert.equal(web.state.commands.at(-1)?.name, 'profile post-quantum');
   });
 
-  it('shows what came beside what is in use, and takes the decision there', async () => {
+  it('shows a new certificate next to the one in use, and takes the decision there', async () => {
     await page.goto(`${web.url}/certificates/conflicts`);
     const petra = page.getByRole('region', { name: 'petra@partner.example' });
     await petra.getByText('5f5f 5f5f').waitFor();
@@ -114,7 +114,7 @@ describe('the page of keys and certificates', () => {
     assert.equal(web.state.commands.at(-1)?.name, 'trust trusted');
   });
 
-  it('finds the keys of somebody who left, and saves those that are hers alone', async () => {
+  it('finds the keys of a former user, and exports those that are hers alone', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Recover keys' }).click();
     await page.getByLabel('User’s address').fill('anna@example.org');
@@ -129,7 +129,7 @@ describe('the page of keys and certificates', () => {
     assert.equal((await download).suggestedFilename(), 'keys.zip');
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -1,5 +1,6 @@
 /**
- * The guide to mail servers in the cloud in a real browser: each step of Exchange Online, and the settings of Google Workspace.
+ * The cloud mail server setup guide in a real browser: each step for Exchange Online, and the settings for Google
+ * Workspace.
  *
  * @story
  */
@@ -9,7 +10,7 @@ import type { Page } from 'playwright-core';
 import { savedOctets } from '../../support/e2e/browser.ts';
 import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the page of mail servers in the cloud', () => {
+describe('the cloud mail servers page', () => {
   let stage: PageStage;
   let page: Page;
   before(async () => {
@@ -19,7 +20,7 @@ describe('the page of mail servers in the cloud', () => {
   });
   after(() => stage?.dispose());
 
-  it('lists them, and takes another one', async () => {
+  it('lists the servers and adds another', async () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Cloud mail servers' }).click();
     await page.getByText('Exchange Online (Microsoft 365) · example.org').waitFor();
@@ -36,7 +37,7 @@ describe('the page of mail servers in the cloud', () => {
     assert.equal(added?.name, 'add cloud server');
   });
 
-  it('leads to a script only with a certificate', async () => {
+  it('offers the script only once there is a certificate', async () => {
     await page.goto(`${stage.web.url}/mail-flow/cloud/office`);
     const script = page.getByRole('button', { name: 'Download script', exact: true });
     await script.waitFor();
@@ -54,11 +55,11 @@ describe('the page of mail servers in the cloud', () => {
     await stage.shot('a cloud server');
   });
 
-  it('says what became of a test mail, and what to do when it was refused', async () => {
+  it('shows the result of a test message, and what to do if it was rejected', async () => {
     await page.getByLabel('Sender address').fill('anna@example.org');
     await page.getByRole('button', { name: 'Find message' }).first().click();
     await page.getByText('Message not found yet').waitFor();
-    // It goes on looking by itself.
+    // The page keeps polling.
     await page.getByText('Exchange Online does not recognise the gateway').waitFor();
     await page.getByText('550 5.7.64 TenantAttribution').waitFor();
     await stage.shot('a refused test mail');
@@ -77,7 +78,7 @@ describe('the page of mail servers in the cloud', () => {
     await page.setViewportSize(DESK);
   });
 
-  it('changes a secret word, and drops the old one later', async () => {
+  it('rotates a secret token and drops the old one later', async () => {
     await page.getByRole('button', { name: 'Show secrets' }).click();
     await page.getByText('k3j4h5g6f7').waitFor();
     await stage.shot('secret words');
@@ -88,7 +89,7 @@ describe('the page of mail servers in the cloud', () => {
     assert.equal(await page.getByText('k3j4h5g6f7').count(), 0);
   });
 
-  it('shows the settings of Google with the values to copy', async () => {
+  it('shows the Google settings with the values to copy', async () => {
     await page.goto(`${stage.web.url}/mail-flow/cloud/school`);
     await page.getByRole('button', { name: 'Show settings' }).click();
     await page.getByText('X-Sealgate-From-Inside').waitFor();

@@ -1,6 +1,6 @@
 /**
- * What the page shows of a cluster, in a real browser: each condition in plain words, mails of other gateways, making a
- * cluster, tokens, removing a member, going on without the lost ones.
+ * The cluster pages in a real browser: the explanation of each condition, messages on other gateways, creating a
+ * cluster, tokens, removing a member, and recovering without lost members.
  *
  * @story
  */
@@ -26,7 +26,7 @@ const COPIES = {
   refusing: false,
 };
 
-/** The beginning of each sentence, on the page Cluster and in the alarm of the overview. */
+/** The start of each explanation, on the Cluster page and in the alert on the overview. */
 const WORDS: Readonly<Record<string, string>> = {
   'gateway-gone': 'No response from gw-2',
   'witness-gone': 'No response from witness witness-1',
@@ -39,10 +39,10 @@ const WORDS: Readonly<Record<string, string>> = {
   'changes-stopped': 'the disk failed a sync',
 };
 
-/** A warning and an error: the other conditions have the same colours. */
+/** One warning and one error; the other conditions use the same colours. */
 const IN_DARK = ['gateway-gone', 'no-majority'];
 
-describe('the page of a cluster', () => {
+describe('the cluster page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -57,7 +57,7 @@ describe('the page of a cluster', () => {
   const shot = (name: string): Promise<void> => stage.shot(name);
 
   for (const [condition, cluster] of Object.entries(degraded)) {
-    it(`tells in plain words: ${condition}`, async () => {
+    it(`explains the condition: ${condition}`, async () => {
       const { writable, reason } = cluster;
       const log = { ...healthy.log!, writable, reason };
       const status = { ...healthy, log, cluster: glanceOf(cluster), copies: COPIES };
@@ -76,7 +76,7 @@ describe('the page of a cluster', () => {
     });
   }
 
-  it('names the gateways of a mail, and one that gives no answer', async () => {
+  it('names the gateways that have a message, and one that does not respond', async () => {
     const spoolId = journals.receive[0]!.spoolId;
     const received = journals.receive[0] as unknown as NonNullable<MailParts['received']>;
     web.state.askTraces = async (question) => {
@@ -102,7 +102,7 @@ describe('the page of a cluster', () => {
     web.state.askTraces = null;
   });
 
-  it('makes a cluster, and a token that is shown once', async () => {
+  it('creates a cluster, and a token that is shown once', async () => {
     web.state.cluster = single;
     await page.goto(`${web.url}/cluster`);
     await page.getByText('This gateway is standalone').waitFor();
@@ -134,10 +134,10 @@ describe('the page of a cluster', () => {
     await page.getByRole('button', { name: 'Add member' }).click();
     await page.getByRole('button', { name: 'Create join token' }).waitFor();
     await page.keyboard.press('Escape');
-    await page.locator('button:focus', { hasText: 'Add member' }).waitFor(); // Where it was opened.
+    await page.locator('button:focus', { hasText: 'Add member' }).waitFor(); // Focus returns to where the dialog was opened.
   });
 
-  it('removes a member after its name was typed, and tells how far it is', async () => {
+  it('removes a member once its name is typed, and shows the progress', async () => {
     web.state.cluster = degraded['gateway-gone'];
     await page.setViewportSize(NARROW);
     await page.goto(`${web.url}/cluster`);
@@ -156,7 +156,7 @@ describe('the page of a cluster', () => {
     await accessible('giving away');
     await fitsWidth('giving away');
     await shot('cluster-drain-narrow');
-    await page.goto(`${web.url}/`); // Nobody has to wait for it.
+    await page.goto(`${web.url}/`); // The administrator does not have to stay on the page.
     await page.goto(`${web.url}/cluster`);
     await page.getByText('gw-3 is draining').waitFor();
     await page.getByText('Reason: an old machine').waitFor();
@@ -168,7 +168,7 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('says why a gateway did not leave, and lets one stay that has not left yet', async () => {
+  it('explains why a gateway did not leave, and cancels a pending removal', async () => {
     const cluster = degraded['gateway-gone'];
     const departure = { node: 'gw-3-0000000a', name: 'gw-3', aim: 'out', reason: 'old', sinceMs: 0 } as const;
     const givenUp = '2 messages are left, and nothing has moved for a minute';
@@ -186,7 +186,7 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('empties a gateway that stays a member', async () => {
+  it('drains a gateway that remains a member', async () => {
     web.state.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Drain gw-2' }).click();
@@ -196,7 +196,7 @@ describe('the page of a cluster', () => {
     assert.equal(web.state.cluster.departure?.aim, 'empty');
   });
 
-  it('goes on without the lost ones, when it is said who is off', async () => {
+  it('recovers without the lost members once they are confirmed to be off', async () => {
     web.state.cluster = degraded['no-majority'];
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Recover cluster' }).click();
@@ -213,7 +213,7 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('needs nobody named where only the own database of the operator has lost what it held; a second operator signs', async () => {
+  it('needs no members named if only the external database has lost its data, but requires a second administrator', async () => {
     web.state.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
     web.state.approvals.demandedFor = ['recover-cluster'];
     await web.addOperator('sven', ['system-operator']);
@@ -233,7 +233,7 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('says what is missing before the cluster key can live in security modules, and moves it', async () => {
+  it('lists what is missing before the cluster key can be stored in HSMs, and moves it there', async () => {
     const gateways = ['gw-1', 'gw-2'].map((name) => ({
       node: name,
       name,
@@ -268,7 +268,7 @@ describe('the page of a cluster', () => {
     assert.equal(by.reason, 'not on disk');
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -1,4 +1,4 @@
-/** Deputies of absent people on the page People. */
+/** Delegates for absent users on the Users page. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type PageStage, pageStage } from './page-stage.ts';
@@ -10,8 +10,8 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-describe('a deputy on the page People', () => {
-  it('is appointed for some days, with a reason, and ended', async () => {
+describe('a delegate on the Users page', () => {
+  it('is appointed for a few days with a reason, and removed again', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people`);
     await page.getByRole('button', { name: 'Add delegate' }).click();

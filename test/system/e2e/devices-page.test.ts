@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of devices and relays', () => {
+describe('the devices and relays page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -20,7 +20,7 @@ describe('the page of devices and relays', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows what proves each of them, and who was turned away', async () => {
+  it('shows how each one authenticates, and which clients were rejected', async () => {
     await page.goto(`${web.url}/mail-flow/devices`);
     await page.getByText('scanner-3', { exact: true }).waitFor();
     await page.getByText('Update its firmware').waitFor();

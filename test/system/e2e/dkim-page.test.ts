@@ -1,5 +1,5 @@
 /**
- * DKIM keys in a real browser: made, looked for in DNS, used, revoked; and which mail from outside is checked.
+ * DKIM keys in a real browser: generation, DNS check, activation and revocation; and the checks on incoming mail.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of DKIM and ARC', () => {
+describe('the DKIM and ARC page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -28,13 +28,13 @@ describe('the page of DKIM and ARC', () => {
   };
   const done = (): string[] => web.state.commands.map(({ name }) => name);
 
-  it('shows which keys sign, and the records of all', async () => {
+  it('shows which keys sign, and the DNS records of all keys', async () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'DKIM and ARC' }).click();
     await page.getByText('sealgate2-ed._domainkey.example.org').waitFor();
   });
 
-  it('makes the next keys, looks for them in DNS, and uses them', async () => {
+  it('generates the next keys, checks them in DNS, and activates them', async () => {
     await page.getByRole('button', { name: 'Generate new keys' }).click();
     await confirm('Generate keys');
     await page.getByText('not active yet').waitFor();
@@ -53,7 +53,7 @@ describe('the page of DKIM and ARC', () => {
     );
   });
 
-  it('turns the checks of mail from outside on', async () => {
+  it('enables the checks on incoming mail', async () => {
     await page.getByLabel('outside', { exact: true }).check();
     await page.getByLabel('Sealed by').selectOption('example.org');
     await page.getByRole('button', { name: 'Save' }).click();

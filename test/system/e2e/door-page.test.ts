@@ -1,5 +1,5 @@
 /**
- * Connection rules in a real browser: checked, set, tried; and a limit for all connections.
+ * Connection rules in a real browser: validating, saving and testing them; and a global limit.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of connections', () => {
+describe('the connection rules page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -20,20 +20,20 @@ describe('the page of connections', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows rules in words, limits with their source, and what was refused', async () => {
+  it('describes the rules, and shows the limits with their source and the rejected connections', async () => {
     await page.goto(`${web.url}/mail-flow/door`);
     await page.getByText('Allowed senders: scanner@example.org').waitFor();
     await page.getByText('Recipients per message: 200').waitFor();
     await page.getByText('rule “Blocked network”').waitFor();
   });
 
-  it('says what a client would be told', async () => {
+  it('shows the replies that a client would get', async () => {
     await page.getByLabel('Client address').fill('203.0.113.9');
     await page.getByRole('button', { name: 'Test' }).click();
     await page.getByText('Connection: 554 5.7.1 Access denied').waitFor();
   });
 
-  it('sets rules only when they were checked, and warns before the own mail server is locked out', async () => {
+  it('saves rules only after validation, and warns before locking out the internal mail server', async () => {
     await page.getByRole('button', { name: 'Edit rules' }).click();
     const dialog = page.getByRole('dialog');
     const save = dialog.getByRole('button', { name: 'Save' });
@@ -53,7 +53,7 @@ describe('the page of connections', () => {
     await page.getByText('Reject connections').waitFor();
   });
 
-  it('changes a limit, and gives it back to the file', async () => {
+  it('changes a limit and resets it to the value from the file', async () => {
     for (const [value, shown] of [
       ['50', 'Maximum message size (MB): 50'],
       ['', 'Maximum message size (MB): 100'],

@@ -1,5 +1,5 @@
 /**
- * In a real browser: an address is erased, the log is exported, its time stamps are chosen.
+ * Erasing an address, exporting the audit log and configuring its time stamps, in a real browser.
  *
  * @story
  */
@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page', () => {
+describe('the admin UI', () => {
   let stage: PageStage;
   let page: Page;
   before(async () => {
@@ -18,7 +18,7 @@ describe('the page', () => {
   });
   after(() => stage?.dispose());
 
-  it('erases an address only when it is typed, and gives the statement', async () => {
+  it('erases an address only after it is typed, and provides the erasure statement', async () => {
     const bob = 'bob@partner.example';
     await page.goto(`${stage.web.url}/people`);
     await page.getByLabel('Address to erase').fill(bob);
@@ -38,7 +38,7 @@ describe('the page', () => {
     assert.equal(stage.web.state.commands.at(-1)?.by.reason, 'case 7');
   });
 
-  it('downloads the log', async () => {
+  it('downloads the audit log', async () => {
     await page.goto(`${stage.web.url}/log`);
     await page.getByRole('button', { name: 'Export audit log' }).click();
     const saved = page.waitForEvent('download');
@@ -47,7 +47,7 @@ describe('the page', () => {
     assert.equal(await (await saved).failure(), null);
   });
 
-  it('has the log stamped', async () => {
+  it('enables time stamps for the audit log', async () => {
     await page.goto(`${stage.web.url}/certificates/time-stamps`);
     await page.getByRole('button', { name: 'Set frequency' }).click();
     await page.getByLabel('Reason').fill('audit plan');

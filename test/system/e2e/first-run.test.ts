@@ -1,6 +1,6 @@
 /**
- * The first run in Chromium: a real try-out becomes the gateway of a real Postfix, and a first mail leaves it encrypted.
- * DNS is an Unbound of the test's own; every server that is tested or written to is one of the test's, on the loopback.
+ * The first run in Chromium: a gateway in demo mode is connected to a real Postfix and sends its first encrypted
+ * message. DNS is the test's own Unbound, and every server that is contacted belongs to the test and runs on loopback.
  *
  * @story
  */
@@ -76,7 +76,7 @@ describe('the first run', () => {
     await page.setViewportSize({ width: 1280, height: 900 });
   }
 
-  it('is offered at the first sign-in, beside the port that the try-out really has', async () => {
+  it('is offered at the first sign-in, and shows the port that demo mode actually uses', async () => {
     await page.goto(gateway.webUrl);
     await page.locator('input[autocomplete=username]').fill('admin');
     const password = /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
@@ -86,7 +86,7 @@ describe('the first run', () => {
     await page.getByRole('link', { name: 'Start setup' }).click();
   });
 
-  it('tests the name and the domains in DNS, and goes on where it stood', async () => {
+  it('checks the host name and the domains in DNS, and resumes where it left off', async () => {
     await fill('Host name', HOST);
     await press('Test');
     await sees(`${HOST} was not found in DNS`);
@@ -136,7 +136,7 @@ describe('the first run', () => {
     await next('Where do your users’ certificates come from?');
   });
 
-  it('shows what changes, and ends the try-out only when told', async () => {
+  it('previews the changes, and leaves demo mode only after confirmation', async () => {
     await fill('Your organisation', 'Acme');
     await fill('Country', 'nl');
     await fill('Certificate revocation list (CRL) URL', `http://${HOST}:${ports.list}/crl/internal.crl`);
@@ -157,7 +157,7 @@ describe('the first run', () => {
     assert.match(new X509Certificate(Buffer.from(await root.arrayBuffer())).subject, /C=NL\nO=Acme\n/);
   });
 
-  it('gives the lines for Postfix, and calls a mail protected only when it is', async () => {
+  it('shows the Postfix settings, and reports a message as protected only if it is', async () => {
     const lines = (await page.locator('pre').textContent()) ?? '';
     server.set(...[...lines.matchAll(/postconf -e '(.*)'/g)].map(([, setting = '']) => setting));
     await next('Send the first message');
@@ -176,13 +176,13 @@ describe('the first run', () => {
     assert.doesNotMatch(left, /tests a new mail gateway/);
   });
 
-  it('brings incoming mail to Postfix', async () => {
+  it('delivers incoming mail to Postfix', async () => {
     const mail = 'From: eve@partner.example\r\nTo: ann@postfix.example\r\nSubject: inward\r\n\r\nHello\r\n';
     await submit(ports.outside, { from: 'eve@partner.example', to: ['ann@postfix.example'], mail });
     await until(() => server.delivered().some((one) => one.includes('inward')), WAIT_MS, gateway.output);
   });
 
-  it('changes an entry of the settings on the page, and tells when that was undone', async () => {
+  it('changes a setting in the admin UI, and reports when it was rolled back', async () => {
     await page.getByRole('link', { name: 'Settings', exact: true }).click();
     await page.getByRole('textbox', { name: 'Search' }).fill('web.');
     await press('Edit web.crl');

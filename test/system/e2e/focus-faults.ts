@@ -1,9 +1,12 @@
-/** What can be wrong with the focus, as scripts that run in the page (WCAG 2.2: 2.1.1, 2.4.7, 2.4.11). */
+/** Scripts that run in the page to detect keyboard focus defects (WCAG 2.2: 2.1.1, 2.4.7, 2.4.11). */
 
 const NAME_OF = `((one) => one.tagName.toLowerCase() + ' "' +
   (one.ariaLabel ?? one.labels?.[0]?.textContent ?? one.textContent).slice(0, 50) + '"')`;
 
-/** Gives a text, empty if the focus can be seen. The ring of a field is on its frame, that of a switch on what stands for it. */
+/**
+ * Evaluates to an empty string if the focus is visible. A field's focus ring is on its frame, and a switch's is on its
+ * visible proxy.
+ */
 export const FOCUS_FAULT = `(() => {
   const focused = document.activeElement;
   if (focused === document.body) return 'nothing has the focus';
@@ -26,11 +29,11 @@ export const FOCUS_FAULT = `(() => {
   return isSeen ? '' : name + ' is hidden';
 })()`;
 
-/** From now on each Tab is noted in `stops`, with its fault. */
+/** Starts recording each Tab stop and its defect in `stops`. */
 export const NOTE_STOPS = `window.stops = new Map();
   addEventListener('keyup', ({ key }) => key === 'Tab' && stops.set(document.activeElement, ${FOCUS_FAULT}), true)`;
 
-/** What a pointer can use or scroll in the dialog, or else in the page. */
+/** Everything that a pointer can operate or scroll in the open dialog, or else in the page. */
 export const CONTROLS = `[...(document.querySelector('[role=dialog]') ?? document.querySelector('main')).querySelectorAll('*')]
   .filter((one) => {
     if (!one.checkVisibility({ visibilityProperty: true }) || one.matches(':disabled')) return false;
@@ -43,7 +46,7 @@ export const CONTROLS = `[...(document.querySelector('[role=dialog]') ?? documen
       scrolls(overflowX, one.scrollWidth - one.clientWidth) || scrolls(overflowY, one.scrollHeight - one.clientHeight);
   })`;
 
-/** After a round that began with `controls`. */
+/** Evaluate this after a full Tab cycle that started with `controls`. */
 export const ROUND_FAULTS = `[
   ...[...stops].filter(([one, fault]) => fault && one !== document.body).map(([, fault]) => fault),
   ...controls.filter((one) => one.isConnected && !one.disabled && !stops.has(one)).map((one) => ${NAME_OF}(one) + ' is not reached'),

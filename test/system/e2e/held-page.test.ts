@@ -1,5 +1,5 @@
 /**
- * The page of held mails, in a browser: found, looked at, and acted on together, also by keyboard alone.
+ * The quarantine page in a browser: search, inspection and bulk actions, including by keyboard alone.
  *
  * @story
  */
@@ -28,7 +28,7 @@ const held = (spoolId: string, hours: number, over: Partial<HeldRow>): HeldRow =
   ...over,
 });
 
-describe('the page of held mails', () => {
+describe('the quarantine page', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -45,7 +45,7 @@ describe('the page of held mails', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows the rule that holds a mail, its structure, and the filters of a search', async () => {
+  it("shows the rule that quarantined a message, the message's structure, and the search filters", async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
     await page.getByText('Quarantined by rule “Boss reads it”').waitFor();
@@ -60,7 +60,7 @@ describe('the page of held mails', () => {
     await stage.check('mail filters');
   });
 
-  it('returns the chosen mails with a reason, by keyboard alone', async () => {
+  it('bounces the selected messages with a reason, by keyboard alone', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
     await page.getByLabel('0 of 2 selected').focus();
@@ -83,7 +83,7 @@ describe('the page of held mails', () => {
     assert.deepEqual([last?.name, last?.by.reason], ['sendBack', 'not for them']);
   });
 
-  it('turns the pages of thousands in the chosen order, and saves them all', async () => {
+  it('pages through thousands of messages in the chosen order, and downloads the whole list', async () => {
     const { page, web } = stage;
     for (let n = 1000; n < 3100; n++) web.state.held.push(held(`m-${n}`, 1, { sender: `p${n}@example.org` }));
     await page.goto(`${web.url}/mails/held`);
@@ -101,13 +101,13 @@ describe('the page of held mails', () => {
     await stage.fitsWidth('held-pages');
     await stage.shot('held-pages');
     await page.setViewportSize(DESK);
-    // When the mails of a page have gone, the page before is shown.
+    // When the current page becomes empty, the previous one is shown.
     web.state.held.splice(0, 2052);
     await page.evaluate(`dispatchEvent(new Event('visibilitychange'))`);
     await page.getByText('50 entries', { exact: true }).waitFor();
   });
 
-  it('lists the mails that passed oldest first, or by sender', async () => {
+  it('lists processed messages oldest first, or by sender', async () => {
     const { page, web } = stage;
     const first = (id: string) => page.locator(`a.sg-row-link:first-child[href$="${id}"]`).waitFor();
     await page.goto(`${web.url}/mails`);
@@ -133,7 +133,7 @@ describe('the page of held mails', () => {
     );
   });
 
-  it('sets the daily mail', async () => {
+  it('configures the daily digest', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
     await page.getByLabel('Recipients (internal addresses)').fill('postmaster@example.org');

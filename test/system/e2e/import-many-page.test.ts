@@ -1,4 +1,4 @@
-/** Thousands of keys at once, in a real browser: the file goes in parts, and the report can be saved. */
+/** Importing thousands of keys in a real browser: the file is uploaded in parts, and the report can be saved. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
@@ -10,7 +10,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('shows the fingerprints in a ZIP before it imports it, shows what was refused first, and saves the report', async () => {
+it('shows the fingerprints in a ZIP before importing it, lists rejected entries first, and saves the report', async () => {
   const { page, web } = stage;
   await page.goto(`${web.url}/certificates`);
   await page.getByRole('button', { name: 'Import' }).click();

@@ -1,5 +1,5 @@
 /**
- * What an operator looks after in the store of keys, in a real browser: authorities of others, owners, requests by file.
+ * Key store maintenance in a real browser: external CAs, owner notifications and CSRs.
  *
  * @story
  */
@@ -10,7 +10,7 @@ import { until } from '../../support/gateway/until.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the store of keys', () => {
+describe('the key store', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -21,7 +21,7 @@ describe('the store of keys', () => {
   });
   after(() => stage?.dispose());
 
-  it('offers an authority that came with signed mail, with its fingerprint', async () => {
+  it('offers a CA that arrived with signed mail, with its fingerprint', async () => {
     await page.goto(`${web.url}/certificates/authorities`);
     const row = page.getByRole('region', { name: 'Verwaltungs-PKI Ausstellende Stelle 7' });
     await row.getByText('d4d4 d4d4').waitFor();
@@ -35,7 +35,7 @@ describe('the store of keys', () => {
     assert.deepEqual([name, by?.reason], ['trusted smime/d4d4', 'read out by their office']);
   });
 
-  it('requests a certificate by file, and shows when the key was last used', async () => {
+  it('creates a CSR, and shows when the key was last used', async () => {
     const own = [...web.state.certificates.values()].find(
       ({ kind, technology }) => kind === 'own' && technology === 'smime',
     );
@@ -54,7 +54,7 @@ describe('the store of keys', () => {
     await page.keyboard.press('Escape');
   });
 
-  it('switches off the mails to owners', async () => {
+  it('disables the notifications to owners', async () => {
     await page.goto(`${web.url}/certificates/ending`);
     await page.getByLabel('Notify owners by email').waitFor();
     await page.getByRole('switch', { name: 'Notify owners by email' }).click();
@@ -65,12 +65,12 @@ describe('the store of keys', () => {
     );
   });
 
-  it('says which import a restart has broken off', async () => {
+  it('shows which import was interrupted by a restart', async () => {
     await page.goto(`${web.url}/certificates/import`);
     await page.getByText('1234 files processed').waitFor();
   });
 
-  it('has the switch for attached key files among the rules', async () => {
+  it('has the option for attached key files on the policy page', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('switch', { name: 'Remove them from the message' }).click();

@@ -1,5 +1,5 @@
 /**
- * The search page of the key server in a browser, light and dark, from 320 pixels on.
+ * The key server's search page in a browser, in light and dark mode, at widths from 320 pixels.
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  */
@@ -45,7 +45,7 @@ after(async () => {
 });
 
 describe('the search page', () => {
-  it('can be used by everybody, light and dark, from 320 pixels on', async () => {
+  it('is accessible in light and dark mode, at widths from 320 pixels', async () => {
     await page.setViewportSize({ width: 320, height: 800 });
     for (const [name, [query, shows]] of Object.entries(SEARCHES)) {
       await page.goto(`${server.url}/${query}`);
@@ -57,7 +57,7 @@ describe('the search page', () => {
     }
   });
 
-  it('finds a person by the form, and gives the files', async () => {
+  it('finds a user through the form and offers the files', async () => {
     await page.goto(server.url);
     await page.getByLabel('Email address').fill(ALICE);
     await page.keyboard.press('Enter');
@@ -73,7 +73,7 @@ describe('the search page', () => {
     assert.ok((await saved('with certificate chain')).length > 1000);
   });
 
-  it('speaks the language of the browser, or the one that is chosen', async () => {
+  it("uses the browser's language, or the selected one", async () => {
     const german = await fetch(server.url, { headers: { 'accept-language': 'de-AT,en;q=0.5' } });
     assert.match(await german.text(), /<html lang="de">/);
     assert.match(await (await fetch(`${server.url}/?language=nl`)).text(), /<html lang="nl">/);

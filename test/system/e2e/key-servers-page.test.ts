@@ -1,5 +1,5 @@
 /**
- * Key servers in a real browser: one is added and saved with a reason, another is asked by hand.
+ * Key servers in a real browser: one is added and saved with a reason, and another is queried manually.
  *
  * @story
  */
@@ -8,7 +8,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of key servers', () => {
+describe('the key servers page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -19,7 +19,7 @@ describe('the page of key servers', () => {
   });
   after(() => stage?.dispose());
 
-  it('takes a directory with what it needs, and saves the list with a reason', async () => {
+  it('adds a directory with its required fields, and saves the list with a reason', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Key servers' }).click();
     await page.getByText('Partner directory').first().waitFor();
@@ -39,7 +39,7 @@ describe('the page of key servers', () => {
     await page.getByText('Saved').waitFor();
   });
 
-  it('shows what each server has for an address, and imports one of it', async () => {
+  it("shows each server's keys for an address, and imports one", async () => {
     await page.goto(`${web.url}/certificates/servers`);
     await page.getByLabel('Email address').fill('petra@partner.example');
     await page.getByRole('button', { name: 'Search' }).click();

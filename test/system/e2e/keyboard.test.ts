@@ -1,5 +1,5 @@
 /**
- * The admin page of a real gateway by keyboard alone: every page of the menu, dialogs, the menu of a phone, and everyday tasks.
+ * A real gateway's admin UI by keyboard alone: every page in the menu, dialogs, the phone menu and everyday tasks.
  *
  * @story
  */
@@ -17,7 +17,7 @@ import { Keys } from './keys.ts';
 
 const PATIENCE_MS = 120_000;
 
-describe('the page by keyboard alone', () => {
+describe('the admin UI by keyboard alone', () => {
   let gateway: TryOut;
   let browser: TestBrowser;
   let page: Page;
@@ -53,7 +53,7 @@ describe('the page by keyboard alone', () => {
     await keys.rest(heading(place));
     await drawn();
   }
-  /** The button that has opened the dialog is gone afterwards. */
+  /** The button that opened the dialog is gone afterwards. */
   async function giveReason(): Promise<void> {
     await keys.rest(page.getByLabel('Reason'));
     await enter('asked for');
@@ -61,7 +61,7 @@ describe('the page by keyboard alone', () => {
     await keys.rest(page.locator('main *'));
   }
 
-  it('signs in, and begins at the heading; after loading, with a link past the menu', async () => {
+  it('signs in and focuses the heading, and offers a skip link after a page load', async () => {
     await page.goto(gateway.webUrl);
     await keys.rest(field('Username'));
     await page.keyboard.type('admin');
@@ -76,7 +76,7 @@ describe('the page by keyboard alone', () => {
     await keys.rest(page.getByRole('main'));
   });
 
-  it('has on every page a title of its own, and Tab reaches each control, visibly and without a trap', async () => {
+  it('gives every page its own title, and Tab reaches each control visibly and without a trap', async () => {
     const paths = new Set(['/password', '/mails/held', ...(await page.evaluate<string[]>(OFFERED))]);
     const titles = new Map<string, string>();
     const faults: string[] = [];
@@ -84,7 +84,7 @@ describe('the page by keyboard alone', () => {
       await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
       await drawn();
       await keys.rest(page.locator('h1'));
-      const shown = new URL(page.url()).pathname; // A place of the menu may lead on.
+      const shown = new URL(page.url()).pathname; // A menu entry may redirect.
       if (titles.has(shown)) continue;
       titles.set(shown, await page.title());
       faults.push(...(await keys.round()).map((one) => `${path}: ${one}`));
@@ -95,10 +95,10 @@ describe('the page by keyboard alone', () => {
     assert.equal(new Set(titles.values()).size, titles.size, [...titles.values()].join());
   });
 
-  it('keeps the focus in a dialog, and gives it back on Escape', async () => {
+  it('keeps the focus in a dialog and restores it on Escape', async () => {
     await open('Operators');
     await keys.press(link('Roles'));
-    // The first one is longer than the window.
+    // The first dialog is taller than the window.
     for (const opener of [button('Add role'), button('View past state')]) {
       await keys.press(opener);
       await keys.rest(page.locator('[role=dialog] *'));
@@ -109,7 +109,7 @@ describe('the page by keyboard alone', () => {
     }
   });
 
-  it('gives the focus back to a button that was busy', async () => {
+  it('returns the focus to a button that was busy', async () => {
     await open('Demo mailbox');
     await keys.press(button('Send with OpenPGP'));
     await page.locator('.sg-row-button').first().waitFor();
@@ -138,7 +138,7 @@ describe('the page by keyboard alone', () => {
     await giveReason();
   });
 
-  it('finds the mail that this rule holds, and releases it', async () => {
+  it('finds the message that this rule quarantined, and releases it', async () => {
     const mail = 'From: hr-ann@example.org\r\nTo: bob@partner.example\r\nSubject: Pay\r\n\r\nHello\r\n';
     await submit(gateway.insidePort, { from: 'hr-ann@example.org', to: ['bob@partner.example'], mail });
     await open('Message tracking');
@@ -153,7 +153,7 @@ describe('the page by keyboard alone', () => {
     await keys.rest(page.locator('main *'));
   });
 
-  it('has the menu of a phone out of the way, and nothing under the bars that stay in sight', async () => {
+  it('keeps the phone menu out of the way, and never hides the focus under a sticky bar', async () => {
     await page.setViewportSize({ width: 320, height: 560 });
     await page.locator('nav[inert]').waitFor({ state: 'attached' });
     await keys.press(button('Menu'));

@@ -1,4 +1,4 @@
-/** Somebody who has a keyboard and no pointer. Locators only say what to look for; nothing is focused, filled or clicked by script. */
+/** Simulates a keyboard-only user. Locators only identify the target; nothing is focused, filled or clicked by script. */
 import type { Locator, Page } from 'playwright-core';
 import { until } from '../../support/gateway/until.ts';
 import { CONTROLS, FOCUS_FAULT, NOTE_STOPS, ROUND_FAULTS } from './focus-faults.ts';
@@ -6,13 +6,13 @@ import { CONTROLS, FOCUS_FAULT, NOTE_STOPS, ROUND_FAULTS } from './focus-faults.
 const PATIENCE_MS = 120_000;
 const BEGIN_ROUND = `window.first = document.activeElement; window.hasLeft = false; window.controls = ${CONTROLS};
   window.stops = new Map([[first, ${FOCUS_FAULT}]]); 0`;
-/** A field for a date has several stops, so the first one counts only after it was left. */
+/** A date field has several stops, so the first stop counts only after the focus has left it. */
 const IS_ROUND = `document.querySelector('[role=dialog]')
   ? (hasLeft ||= document.activeElement !== first) && document.activeElement === first
   : !document.activeElement.closest('main')`;
-const STOPS_MAX = 300; // No page has so many: the focus goes round in a trap.
+const STOPS_MAX = 300; // No page has this many stops, so reaching the limit means that the focus is trapped.
 
-/** Which key leads towards an element; none when it has the focus or has left the document. */
+/** The key that moves the focus towards an element; none if it has the focus or has left the document. */
 const keyTowards = (wanted: {
   ownerDocument: { activeElement: never };
   compareDocumentPosition(other: never): number;
@@ -28,13 +28,13 @@ export class Keys {
     this.#page = page;
   }
 
-  /** Before the page is loaded. */
+  /** Call this before the page is loaded. */
   static async on(page: Page): Promise<Keys> {
     await page.addInitScript(NOTE_STOPS);
     return new Keys(page);
   }
 
-  /** Waits until the focus can be seen; on `wanted`, if that is given. */
+  /** Waits until the focus is visible, and on `wanted` if that is given. */
   async rest(wanted?: Locator): Promise<void> {
     let fault = '';
     const isThere = async (): Promise<boolean> => {
@@ -52,7 +52,7 @@ export class Keys {
     for (let stops = 0; stops < STOPS_MAX; stops++) {
       let key = await target.evaluate(keyTowards);
       if (key === null) {
-        target = await wanted.elementHandle(); // The page may have changed on the way.
+        target = await wanted.elementHandle(); // The page may have changed meanwhile.
         key = await target.evaluate(keyTowards);
       }
       if (key === null) return this.rest(wanted);
@@ -66,13 +66,13 @@ export class Keys {
     await this.#page.keyboard.press(key);
   }
 
-  /** In place of what stands there. */
+  /** Replaces the existing text. */
   async type(wanted: Locator, text: string): Promise<void> {
     await this.press(wanted, 'Control+a');
     await this.#page.keyboard.type(text);
   }
 
-  /** Presses `key` until the focus leaves the page's content, or comes round in a dialog; tells what was wrong on the way. */
+  /** Presses `key` until the focus leaves the page content or wraps around in a dialog. Returns the defects found. */
   async round(key: 'Tab' | 'Shift+Tab' = 'Tab'): Promise<string[]> {
     const page = this.#page;
     await page.evaluate(BEGIN_ROUND);

@@ -1,5 +1,5 @@
 /**
- * The page of a mail that waits, in a browser: what was done by hand, and what can be done.
+ * The page of a queued message in a browser: its history of manual actions, and the actions available.
  *
  * @story
  */
@@ -16,7 +16,7 @@ const ATTEMPT_MS = 60_000;
 const tell = ({ web }: PageStage, journal: string, record: object): void =>
   appendFileSync(join(web.layout.trace, `${journal}.jsonl`), `${JSON.stringify(record)}\n`);
 
-describe('the page of a mail that waits', () => {
+describe('the page of a queued message', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -33,7 +33,7 @@ describe('the page of a mail that waits', () => {
       tell(stage, 'send', { atMs, event, ...ids, nextHop: '', reply: '', tls: null, attempts: 1, ...more });
     };
     const later = { nextHop: 'mx.liberty.example[192.0.2.9]:25', reply: '451 4.7.1 Greylisted' };
-    // One copy was deleted, the other one waits again.
+    // One copy was deleted, and the other is queued again.
     sent(0, 'deferred', later);
     sent(0, 'removed', { by: 'operator/olga', reason: 'sent by accident' });
     sent(1, 'held', { by: 'operator/olga', reason: 'the price may be wrong' });
@@ -54,7 +54,7 @@ describe('the page of a mail that waits', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows what was done by hand', async () => {
+  it('shows the manual actions', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
     await page.getByText('900 bytes').waitFor();
@@ -64,7 +64,7 @@ describe('the page of a mail that waits', () => {
     await stage.readableInDark('mail-by-hand');
   });
 
-  it('makes the decision again, and shows what each condition found', async () => {
+  it('replays the decision and shows the result of each condition', async () => {
     const { page, web } = stage;
     await page.setViewportSize(PHONE);
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
@@ -76,7 +76,7 @@ describe('the page of a mail that waits', () => {
     await stage.shot('mail-replay');
   });
 
-  it('stops, returns and deletes it, and lets a held one past its rule, each with a reason', async () => {
+  it('holds, bounces and deletes a message, and releases one past its rule, each with a reason', async () => {
     const { page, web } = stage;
     const perform = async (path: string, action: string): Promise<void> => {
       await page.goto(`${web.url}${path}`);
@@ -104,7 +104,7 @@ describe('the page of a mail that waits', () => {
     assert.deepEqual(stage.complaints, []);
   });
 
-  it('follows a held mail that goes on', async () => {
+  it('follows a quarantined message after its release', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/${HELD_ID}`);
     const release = page.getByRole('button', { name: 'Reprocess' });

@@ -1,6 +1,6 @@
 /**
- * The frame of the admin page in a real browser: its size, signing in, languages, a lost connection and an ended session,
- * without a complaint from the browser (a blocked style, a failed request, an exception).
+ * The shell of the admin UI in a real browser: bundle size, sign-in, languages, a lost connection and an expired
+ * session, all without browser errors (a blocked style, a failed request, an exception).
  *
  * @story
  */
@@ -15,7 +15,7 @@ import { type PageStage, pageStage } from './page-stage.ts';
 
 const PAGE_GZIP_BYTES_MAX = 500 * 1024;
 
-describe('the management page', () => {
+describe('the admin UI', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -27,11 +27,11 @@ describe('the management page', () => {
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
-  it('is small: all that one visitor can fetch, in the longest language', async () => {
+  it('stays within its size budget for everything that one visitor can fetch, in the longest language', async () => {
     const sizes = readdirSync(stage.built, { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(js|css|html)$/.test(name))
       .map((name) => ({ name, size: gzipSync(readFileSync(join(stage.built, name))).length }));
-    // Of the languages a visitor has one.
+    // A visitor loads only one language.
     const [languages = [], rest = []] = [true, false].map((isOne) =>
       sizes.flatMap(({ name, size }) => (/^assets.(?:en|de|nl)-/.test(name) === isOne ? [size] : [])),
     );
@@ -63,7 +63,7 @@ describe('the management page', () => {
     assert.deepEqual(wanted, [], 'to be added to admin-ui/src/app/components.css, or removed there');
   });
 
-  it('signs in, and says when the password is wrong', async () => {
+  it('signs in, and reports a wrong password', async () => {
     await page.goto(web.url);
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill('wrong');
@@ -85,7 +85,7 @@ describe('the management page', () => {
     assert.deepEqual(web.state.mailbox, []);
   });
 
-  it('says so when a search finds nothing, and what was searched for', async () => {
+  it('reports an empty search result, along with the search terms', async () => {
     await page.goto(`${web.url}/people`);
     await page.getByLabel('Search').fill('nobody at all');
     await page.getByText('“nobody at all”').waitFor();
@@ -95,7 +95,7 @@ describe('the management page', () => {
     await page.getByText('anna@example.org').first().waitFor();
   });
 
-  it('says that the gateway cannot be reached, beside what it knew, and goes on by itself', async () => {
+  it('reports an unreachable gateway while keeping the last data, and recovers automatically', async () => {
     await page.goto(`${web.url}/people`);
     await page.getByText('anna@example.org').first().waitFor();
     await page.route('**/trpc/**', (route) => route.abort());
@@ -108,7 +108,7 @@ describe('the management page', () => {
     await page.getByText('ben@example.org').first().waitFor();
   });
 
-  it('speaks German and Dutch', async () => {
+  it('is available in German and Dutch', async () => {
     for (const [language, title] of [
       ['de', 'Regeln'],
       ['nl', 'Regels'],
@@ -122,7 +122,7 @@ describe('the management page', () => {
     await page.locator('nav select').selectOption('en');
   });
 
-  it('leads back to the sign-in when the session has ended', async () => {
+  it('returns to the sign-in page when the session has expired', async () => {
     await page.goto(`${web.url}/people`);
     await page.getByText('anna@example.org').first().waitFor();
     web.advance(24 * 3_600_000);
@@ -130,7 +130,7 @@ describe('the management page', () => {
     await page.getByRole('button', { name: 'Sign in' }).waitFor();
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * The plots of the overview, and the channels of alarms, in a real browser.
+ * The charts on the overview, and the alert channels, in a real browser.
  *
  * @story
  */
@@ -27,7 +27,7 @@ let page: Page;
 before(async () => {
   stage = await pageStage();
   ({ page } = stage);
-  // Seventy mails over the last twenty hours, and seven three days ago.
+  // Seventy messages over the last twenty hours, and seven from three days ago.
   const hours = [...Array.from({ length: 70 }, (_, n) => (n * n) % 20), ...WAYS.map(() => 72)];
   const lines = hours.map((ago, n) => {
     const recipients = [
@@ -40,7 +40,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('plots protection over time, for the keyboard and as a table, too', async () => {
+it('charts protection over time, with keyboard access and a table view', async () => {
   const plot = page.getByRole('region', { name: 'Protection of outgoing mail' });
   await plot.getByText('S/MIME 20').waitFor();
   await plot.getByRole('slider').press('Home');
@@ -78,7 +78,7 @@ it('adds, tests and removes a channel, and shows one that fails', async () => {
   await page.getByText('https://pager.example').waitFor({ state: 'detached' });
 });
 
-it('shows an operator of certificates what ends and no mail, and is not "well" without a mail domain', async () => {
+it('shows a certificate administrator expiring items but no mail, and is not healthy without a mail domain', async () => {
   Object.assign(stage.web.state.status, { hasMailDomain: false });
   await stage.web.addOperator('carl', ['ca-operator']);
   await page.context().clearCookies();

@@ -1,9 +1,9 @@
-/** Texts of notices in a real browser: what people will read stands beside what is typed. */
+/** Notice texts in a real browser, with a live preview next to the editor. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of notices', () => {
+describe('the notices page', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -11,7 +11,7 @@ describe('the page of notices', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows a notice as it is typed, and what is wrong with its words', async () => {
+  it('previews a notice as it is typed, and reports errors in its text', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/rules`);
     await page.getByRole('tab', { name: 'Notifications' }).click();

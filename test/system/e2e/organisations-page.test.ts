@@ -1,5 +1,6 @@
 /**
- * The page where several organisations share a gateway: whose rules, and what an operator of one of them finds.
+ * The admin UI when several organisations share a gateway: whose rules are shown, and what one organisation's
+ * administrator sees.
  *
  * @story
  */
@@ -8,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the page with two organisations', () => {
+describe('the admin UI with two organisations', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -16,7 +17,7 @@ describe('the page with two organisations', () => {
   });
   after(() => stage?.dispose());
 
-  it('asks whose rules only where there are several', async () => {
+  it("asks which organisation's rules to show only if there are several", async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/rules`);
     await page.getByText('Outgoing').first().waitFor();
@@ -41,7 +42,7 @@ describe('the page with two organisations', () => {
     await stage.shot('organisation-operator');
   });
 
-  it('adds an organisation, gives it a domain and an operator, and removes another', async () => {
+  it('adds an organisation with a domain and an administrator, and removes another', async () => {
     const { page, web } = stage;
     const { organisations, operators } = web.state;
     organisations.set('town', { ...organisations.get('town')!, readElsewhere: ['archive@example.org'] });
@@ -73,7 +74,7 @@ describe('the page with two organisations', () => {
     assert.deepEqual([...organisations.keys()], ['first', 'clinic']);
   });
 
-  it('begins with the first page that an operator of one organisation may see', async () => {
+  it("starts on the first page that an organisation's administrator may see", async () => {
     const { page, web } = stage;
     await web.addOperator('tina', ['administrator'], { organisation: 'clinic' });
     await page.context().clearCookies();

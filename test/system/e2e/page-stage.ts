@@ -1,5 +1,6 @@
 /**
- * The built page in a real browser, over the management with ports in memory: what the tests of the page share.
+ * The shared fixture of the admin UI tests: the built UI in a real browser, backed by the admin API with in-memory
+ * ports.
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  */
@@ -20,18 +21,18 @@ const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 export interface PageStage {
   readonly page: Page;
   readonly web: RunningWeb;
-  /** Folder of the built page. */
+  /** The folder of the built UI. */
   readonly built: string;
-  /** What the browser said about the page: a blocked style, a failed request, an exception. */
+  /** Browser errors: a blocked style, a failed request, an exception. */
   readonly complaints: readonly string[];
   signIn(): Promise<void>;
-  /** Gives the open dialog a reason, looks at it, presses its button, and waits until it is gone. */
+  /** Enters a reason in the open dialog, checks the dialog, presses its button and waits until it closes. */
   confirm(action: string): Promise<void>;
   accessible(name: string): Promise<void>;
   fitsWidth(name: string): Promise<void>;
   /** For a state that sweep.test.ts does not reach: axe on a desktop, and the width on a phone. */
   check(name: string, phone?: typeof PHONE): Promise<void>;
-  /** For such a state with colours of its own. */
+  /** For such a state if it has its own colours. */
   readableInDark(name: string): Promise<void>;
   shot(name: string): Promise<void>;
   dispose(): Promise<void>;

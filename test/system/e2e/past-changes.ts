@@ -1,4 +1,4 @@
-/** For the test of time travel: a change for each page that shows log state. */
+/** For the time travel test: one change for each page that shows state from the event log. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,16 +22,16 @@ export interface Hands {
   readonly gateway: TryOut;
   readonly now: AdminClient;
   readonly run: Cli;
-  /** Of the operator `admin`. */
+  /** The password of `admin`. */
   readonly password: string;
-  /** Of the test's own, on this machine: every server that is entered is this one. */
+  /** A local port that belongs to the test. Every configured server points to it. */
   readonly port: number;
 }
 
 export interface Things {
-  /** Id of a partner's, which is there before the changes. */
+  /** The ID of an external certificate that exists before the changes. */
   readonly certificate: string;
-  /** Of Paul: it comes with the changes. */
+  /** Paul's key, which the changes add. */
   readonly laterKey: PublicKey;
 }
 
@@ -40,7 +40,7 @@ function fileWith({ gateway }: Hands, name: string, text: string): string {
   return join(gateway.folder, name);
 }
 
-/** Each is the words of a command, parted by blanks. */
+/** Each command is a space-separated list of arguments. */
 async function runAll({ run }: Hands, commands: readonly string[]): Promise<void> {
   for (const words of commands) await good(run(...words.split(' '), '--reason', 'spring'));
 }
@@ -77,7 +77,7 @@ async function answerWhen<T>(
 type Rows = { readonly rows: readonly Readonly<Record<string, string>>[] };
 const hasRows = ({ rows }: Rows): boolean => rows.length > 0;
 
-/** What the questions need to be there. */
+/** Creates what the queries need. */
 export async function prepare(hands: Hands): Promise<{ certificate: string; spoolId: string }> {
   const { now, port, gateway } = hands;
   const hosts = { host: 'localhost', relayHost: 'localhost', port, addresses: ['127.0.0.9/32'] };
@@ -176,7 +176,7 @@ async function changeKeys(hands: Hands): Promise<void> {
     'keys create carl@example.org --technology smime',
   ]);
   const madeAtMs = Date.now();
-  // A certificate knows its time in whole seconds: only then is it older than the reissue.
+  // Certificate times have a resolution of one second, so wait until it is older than the reissue.
   await until(() => Date.now() > madeAtMs + 1000, WAIT_MS, hands.gateway.output);
   await runAll(hands, ['reissue begin --domain example.org']);
   await answerWhen<{ state: string }>(hands, ['issuance.reissue'], ({ state }) => state === 'ended');
@@ -184,7 +184,7 @@ async function changeKeys(hands: Hands): Promise<void> {
   await answerWhen<{ home: string }>(hands, ['keyHome.status'], ({ home }) => home === 'token');
 }
 
-/** A plan, and an operator who signs in and asks for approval of another key for it. */
+/** Sets a backup plan, and has an administrator sign in and request approval of a new key for it. */
 async function changeBackups(hands: Hands): Promise<void> {
   const { gateway, password, run } = hands;
   const newKey = async (): Promise<string> => identityToRecipient(await generateIdentity());

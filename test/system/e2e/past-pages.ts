@@ -21,7 +21,7 @@ export function pastPages(staged: () => PastStage): void {
   const complaints: string[] = [];
   const go = (name: string) => page.getByRole('link', { name, exact: true }).click();
   const mark = () => page.getByRole('region', { name: 'Past state' });
-  /** It keeps the moment, and nothing on it is refused. */
+  /** Checks that the page keeps the selected moment and that none of its calls is refused. */
   async function open(links: string, name: string): Promise<void> {
     await page.locator(links, { hasText: name }).first().click();
     await page.locator(`${links}[data-status=active]`, { hasText: name }).first().waitFor();
@@ -47,7 +47,7 @@ export function pastPages(staged: () => PastStage): void {
   });
   after(() => browser?.dispose());
 
-  it('is opened by a link, also before signing in, and stays through every page and a reload', async () => {
+  it('opens from a link, even before signing in, and persists across every page and a reload', async () => {
     await page.goto(`${stage.gateway.webUrl}/operators?at=${stage.then.position}`);
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill(stage.password);
@@ -75,7 +75,7 @@ export function pastPages(staged: () => PastStage): void {
     assert.equal(await mark().count(), 0);
   });
 
-  it('is reached from the decision on a mail, which is replayed with the rules of then', async () => {
+  it("is reached from a message's decision, which is replayed with the rules of that time", async () => {
     await page.goto(`${stage.gateway.webUrl}/mails/${stage.spoolId}`);
     await page.getByRole('button', { name: 'Replay decision' }).click();
     await page.getByText('Same decision', { exact: true }).first().waitFor();
@@ -90,7 +90,7 @@ export function pastPages(staged: () => PastStage): void {
     await mark().waitFor({ state: 'detached' });
   });
 
-  it('tells the history of a rule, and what has changed since one of its events', async () => {
+  it('shows the history of a rule, and what has changed since one of its events', async () => {
     await go('History of Board');
     await page.getByRole('button', { name: /Changed, now rule 1.*no more mail/s }).waitFor();
     await page.getByRole('button', { name: /Added as rule 1/ }).click();
@@ -103,7 +103,7 @@ export function pastPages(staged: () => PastStage): void {
     await look('past-difference');
   });
 
-  it('finds events by the names that the page shows, keeps the search in its address, and saves them', async () => {
+  it('finds events by their displayed names, keeps the search in the URL, and downloads them', async () => {
     await go('Events');
     await page.getByLabel('Search').fill('rules publ');
     await page.waitForURL(/search=rules/);

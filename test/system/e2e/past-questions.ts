@@ -1,4 +1,4 @@
-/** For the test of time travel: a question for each procedure that answers for the past, and the answers at one position. */
+/** For the time travel test: a query for each procedure that supports past state, and the responses at one position. */
 import assert from 'node:assert/strict';
 import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
 import type { AdminClient } from '#node/admin/client/admin-client.ts';
@@ -18,12 +18,12 @@ export const NEVER_DIFFER = {
   'tokens.scopes': 'follows from the rights of the caller, which are those of today',
 };
 
-/** Fields that are not in the log: the past leaves them out, or marks them. */
+/** Fields that do not come from the log. Past responses omit or flag them. */
 const NOT_LOG_STATE: Readonly<Record<string, readonly string[]>> = {
   'alarms.channels': ['sentAtMs', 'failure'],
   'backups.state': ['signer'],
   'certificates.conflicts': ['isRevocationUnknown'],
-  'certificates.exportMany': ['base64'], // A ZIP file has the time at which it was packed.
+  'certificates.exportMany': ['base64'], // A ZIP file contains its creation time.
   'certificates.get': ['isRevocationUnknown'],
   'certificates.list': ['isRevocationUnknown'],
   'directories.list': ['readAtMs'],
@@ -32,7 +32,7 @@ const NOT_LOG_STATE: Readonly<Record<string, readonly string[]>> = {
   'webmail.servers': ['health'],
 };
 
-/** It is in doubt until a list has that attribute. */
+/** The rule is flagged until some list has that attribute. */
 const BOOK = {
   version: 1,
   rules: [
@@ -44,7 +44,7 @@ const BOOK = {
   ],
 };
 
-/** The input of those that need one. */
+/** The input for the procedures that need one. */
 const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
   'audit.events': {},
   'audit.history': { of: 'certificate', id: certificate },
@@ -73,7 +73,7 @@ const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
   'webmail.history': { address: PAUL },
 });
 
-/** Their samples show the clock, so only the form of the answer is compared. */
+/** Their samples show the current time, so only the shape of the response is compared. */
 const PREVIEWS = ['notices.preview', 'pdf.preview'];
 
 const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;

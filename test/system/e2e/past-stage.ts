@@ -1,4 +1,4 @@
-/** For the test of time travel: a real gateway with an HSM, and what it answered before and after something of each page was changed. */
+/** For the time travel test: a real gateway with an HSM, and its responses before and after a change on each page. */
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -16,13 +16,13 @@ import { PROGRAM } from '../../support/program.ts';
 import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } from './past-changes.ts';
 import { type Answers, answersOf, headOf } from './past-questions.ts';
 
-/** Each of these is an event itself. */
+/** Each of these calls records an event itself. */
 const EXPORTS = procedureNames(({ past, discloses }) => past === true && discloses !== 'nothing');
 const OTHERS = [...AS_IT_WAS].filter((name) => !EXPORTS.includes(name));
 
 interface Seen {
   readonly position: string;
-  /** The position with the time of the questions. */
+  /** The log position and time of the queries. */
   readonly at: string;
   readonly answers: Answers;
 }
@@ -32,16 +32,16 @@ export interface PastStage {
   readonly layout: Layout;
   readonly now: AdminClient;
   readonly run: Cli;
-  /** Of the operator `admin`. */
+  /** The password of `admin`. */
   readonly password: string;
   readonly things: Things;
-  /** Of a mail before the changes. */
+  /** A message sent before the changes. */
   readonly spoolId: string;
   readonly then: Seen;
   readonly later: Seen;
 }
 
-/** The gateway records things by itself, and shows them a moment later: so it is asked until nothing has moved. */
+/** The gateway records some events by itself and shows them a moment later, so the queries are repeated until the log is stable. */
 async function seenBy({ now, gateway }: Hands, things: Things): Promise<Seen> {
   let seen: Seen | undefined;
   await until(
@@ -66,7 +66,7 @@ async function seenBy({ now, gateway }: Hands, things: Things): Promise<Seen> {
   return seen!;
 }
 
-/** `atEnd` is told what has to be removed, also when the rest fails. */
+/** `atEnd` registers cleanup, which also runs if the setup fails. */
 export async function pastStage(atEnd: (removal: () => unknown) => void): Promise<PastStage> {
   builtPage();
   const silent = createServer((socket) => socket.destroy());

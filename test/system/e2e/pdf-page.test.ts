@@ -1,5 +1,5 @@
 /**
- * PDF mail in a real browser: the policy, and a template that is looked at while it is typed.
+ * PDF mail in a real browser: the policy, and the live preview of a template.
  *
  * @story
  */
@@ -10,7 +10,7 @@ import { until } from '../../support/gateway/until.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of PDF mail', () => {
+describe('the PDF mail page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -24,7 +24,7 @@ describe('the page of PDF mail', () => {
   const fitsWidth = (name: string): Promise<void> => stage.fitsWidth(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
-  it('shows a template of PDFs before it is saved, as it is typed', async () => {
+  it('previews a PDF template as it is typed, before it is saved', async () => {
     await page.goto(`${web.url}/pdf`);
     await page.getByRole('tab', { name: 'Settings' }).click();
     await page.getByText('Bits').first().waitFor();
@@ -53,7 +53,7 @@ describe('the page of PDF mail', () => {
     assert.ok(web.state.commands.every(({ name }) => name !== 'set template'));
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

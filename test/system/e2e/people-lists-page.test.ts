@@ -1,5 +1,5 @@
 /**
- * Lists of people for rules on the page: a file is looked at, confirmed and imported; rules offer its names.
+ * User lists in the admin UI: a file is previewed, confirmed and imported, and the rule editor offers its names.
  *
  * @story
  */
@@ -20,8 +20,8 @@ const csv = (text: string) => ({
   buffer: Buffer.from(text, 'latin1'),
 });
 
-describe('the lists on the page People', () => {
-  it('are imported from a file whose changes are shown first', async () => {
+describe('the lists on the Users page', () => {
+  it('are imported from a file after a preview of the changes', async () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
     await page.goto(`${stage.web.url}/people`);
@@ -56,7 +56,7 @@ describe('the lists on the page People', () => {
     await stage.check('people');
   });
 
-  it('say what is wrong with a file', async () => {
+  it('report what is wrong with a file', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'Import for rules' }).click();
     const dialog = page.getByRole('dialog');
@@ -69,7 +69,7 @@ describe('the lists on the page People', () => {
     await dialog.getByRole('button', { name: 'Cancel' }).click();
   });
 
-  it('have a number of seats beside them', async () => {
+  it('are shown with the number of seats', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'Edit limit' }).click();
     const dialog = page.getByRole('dialog');
@@ -79,7 +79,7 @@ describe('the lists on the page People', () => {
     await page.getByText('3 of 500 seats in use').waitFor();
   });
 
-  it('say what rules see of a person, and which lists have it', async () => {
+  it('show what rules see of a user, and which lists contain the user', async () => {
     const { page } = stage;
     await page.getByLabel('Email address').fill('anna@example.org');
     await page.keyboard.press('Enter');
@@ -92,7 +92,7 @@ describe('the lists on the page People', () => {
     await page.getByText('This address is not in any list or directory').waitFor();
   });
 
-  it('come from a server that is asked once, which can be given certificates, too', async () => {
+  it('can come from a server that is queried once, and to which certificates can be published', async () => {
     const { page, web } = stage;
     const dialog = page.getByRole('dialog');
     await page.goto(`${web.url}/people`);
@@ -120,7 +120,7 @@ describe('the lists on the page People', () => {
     assert.equal(web.state.commands.at(-1)?.name, 'write certificates for Outlook');
   });
 
-  it('offer their groups to who writes a rule', async () => {
+  it('offer their groups in the rule editor', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
@@ -136,8 +136,8 @@ describe('the lists on the page People', () => {
   });
 });
 
-describe('directories on the page People', () => {
-  it('say how they are, and what stopped them', async () => {
+describe('directories on the Users page', () => {
+  it('show their status and the error that stopped them', async () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
     await page.goto(`${stage.web.url}/people`);
@@ -157,7 +157,7 @@ describe('directories on the page People', () => {
     await page.getByText('Head office synchronised').waitFor();
   });
 
-  it('are connected step by step with the keyboard, tested on the way', async () => {
+  it('are connected step by step with the keyboard, and tested along the way', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'Connect directory', exact: true }).press('Enter');
     const dialog = page.getByRole('dialog');
@@ -197,7 +197,7 @@ describe('directories on the page People', () => {
     await stage.shot('directories');
   });
 
-  it('are changed, and show what that changes, also on a phone', async () => {
+  it('can be edited with a preview of the effect, also on a phone', async () => {
     const { page } = stage;
     const dialog = page.getByRole('dialog');
     const next = dialog.getByRole('button', { name: 'Next' });
@@ -241,7 +241,7 @@ describe('directories on the page People', () => {
     assert.deepEqual(stage.complaints, []);
   });
 
-  it('say that they wait for a confirmation, also if they were silent before the change', async () => {
+  it('show that they await confirmation, even if they were unreachable before the change', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people`);
     await page.getByRole('button', { name: 'Edit directory Branch' }).click();

@@ -1,6 +1,6 @@
 /**
- * Writing an answer in a browser: files chosen one after another, drafts that belong to one letter and one session, times
- * of the place; and the same form without JavaScript.
+ * Writing a portal reply in a browser: files added one at a time, drafts tied to one message and one session, and local
+ * times; and the same form without JavaScript.
  *
  * @story
  */
@@ -14,7 +14,7 @@ import { type DemoPortal, demoPortal, look, valid } from '../../support/node/par
 const LETTERS = ['letter-to-alice-', 'letter-to-bertha'] as const;
 type Valid = Extract<SessionView, { kind: 'valid' }>;
 
-/** By the value of the cookie. */
+/** Keyed by cookie value. */
 const sessions = new Map<string, Valid>();
 let submissions: Submission[] = [];
 
@@ -80,8 +80,8 @@ async function enter(letter: string, name: string, context: BrowserContext = bro
 const replyTo = (letter: string): string => `${portal.url}/letter/${letter}/reply`;
 const file = (name: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) });
 
-describe('an answer in a browser', () => {
-  it('takes files one after another, as a phone gives them, and lets one go again', async () => {
+describe('a reply in a browser', () => {
+  it('adds files one at a time, as on a phone, and removes one again', async () => {
     await enter(LETTERS[0], 'files');
     await page.goto(replyTo(LETTERS[0]));
     for (const name of ['one.txt', 'two.txt', 'three.txt']) {
@@ -94,7 +94,7 @@ describe('an answer in a browser', () => {
     assert.equal(submissions[0]?.attachments, 2);
   });
 
-  it('keeps a draft for its own letter, and no longer than its session', async () => {
+  it('keeps a draft only for its own message and only for the session', async () => {
     const [alice, bertha] = LETTERS;
     await enter(alice, 'first');
     await enter(bertha, 'second');
@@ -116,7 +116,7 @@ describe('an answer in a browser', () => {
     await page.getByText('You were signed out').waitFor();
   });
 
-  it('says why it cannot be sent, and all stays where it is', async () => {
+  it('explains why it cannot be sent, and keeps the input', async () => {
     await enter(LETTERS[0], 'long');
     await page.goto(replyTo(LETTERS[0]));
     const long = 'word '.repeat(60_000);
@@ -126,7 +126,7 @@ describe('an answer in a browser', () => {
     assert.equal((await page.getByLabel('Message').inputValue()).length, long.length);
   });
 
-  it('shows times of the place where it is read, with their zone', async () => {
+  it("shows times in the reader's time zone, and names the zone", async () => {
     const context = await browser.another({ timezoneId: 'Asia/Tokyo' });
     await enter(LETTERS[0], 'far away', context);
     const far = await context.newPage();
@@ -135,7 +135,7 @@ describe('an answer in a browser', () => {
     await context.close();
   });
 
-  it('needs no JavaScript: several files, a text that comes back, times in UTC', async () => {
+  it('works without JavaScript: several files, text preserved after an error, times in UTC', async () => {
     const context = await browser.another({ javaScriptEnabled: false });
     await enter(LETTERS[0], 'plain', context);
     const plain = await context.newPage();

@@ -1,6 +1,6 @@
 /**
- * Every page of the portal in a browser, light and dark, from 320 pixels on: without a serious finding of axe, none wider
- * than the window, small and quickly there (WCAG 2.2 AA).
+ * Every portal page in a browser, in light and dark mode, at widths from 320 pixels: no serious axe findings, no
+ * horizontal overflow, and small and fast (WCAG 2.2 AA).
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  *
@@ -95,7 +95,7 @@ async function signIn(result: SignInResult): Promise<void> {
   await page.getByRole('button', { name: 'Continue' }).click();
 }
 
-/** Each page by the way that leads to it, and a heading or a text that it has then. */
+/** How to open each page, and a heading or text that it must then show. */
 const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] = [
   { name: 'sign-in', open: () => go('answer/link'), shows: 'Reply securely' },
   { name: 'wrong', open: () => signIn({ kind: 'wrong' }), shows: 'Incorrect password' },
@@ -209,8 +209,8 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   },
 ];
 
-describe('the pages of the portal', () => {
-  it('can be used by everybody, light and dark, from 320 pixels on', async () => {
+describe('the portal pages', () => {
+  it('are accessible in light and dark mode, at widths from 320 pixels', async () => {
     await page.setViewportSize(NARROW);
     await session('good');
     view = {
@@ -231,7 +231,7 @@ describe('the pages of the portal', () => {
     }
   });
 
-  it('have titles, one main heading, a language, and names for what can be typed into', async () => {
+  it('have a title, one main heading, a language, and labels on all inputs', async () => {
     view = { ...valid, language: 'fr' };
     await session('good');
     await go('reply');
@@ -243,7 +243,7 @@ describe('the pages of the portal', () => {
     assert.ok(focused, 'by the keyboard');
   });
 
-  it('are small with everything they load', async () => {
+  it('are small, including everything they load', async () => {
     const bytes: number[] = [];
     page.on('response', (response) => {
       void response.body().then(

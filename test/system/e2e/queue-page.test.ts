@@ -1,5 +1,5 @@
 /**
- * The page of the queue, in a browser: what waits for whom, an act on a domain, and the way of an address.
+ * The queue page in a browser: what is queued for whom, an action on a domain, and the route to an address.
  *
  * @story
  */
@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of the queue', () => {
+describe('the queue page', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -36,7 +36,7 @@ describe('the page of the queue', () => {
     await stage.check('queue route');
   });
 
-  it('returns all mail to a domain, with a reason and words for the senders', async () => {
+  it('bounces all mail for a domain, with a reason and a text for the senders', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'Bounce', exact: true }).click();
     const dialog = page.getByRole('dialog');

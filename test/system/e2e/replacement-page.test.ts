@@ -1,6 +1,7 @@
 /**
- * A member is replaced from the page, in a real browser: the steps beforehand, the token, how far it is, the removal and
- * the end; closed and opened again in between. A witness goes the other way round. And what was asked for is called off.
+ * Replacing a cluster member in a real browser: the preparation, the token, the progress, the removal and the
+ * completion, with the dialog closed and reopened in between. A witness is replaced in the opposite order. Also covers
+ * cancelling.
  *
  * @story
  */
@@ -17,7 +18,7 @@ const [self, second] = pairWithWitness.members as [ClusterMemberRow, ClusterMemb
 const third = { ...newcomer, node: LOST, name: 'gw-3', role: 'voter', alive: false, behind: 9 } as const;
 const three = { ...pairWithWitness, condition: 'gateway-gone', members: [self, second, third] } as const;
 
-describe('a replacement on the page of a cluster', () => {
+describe('a replacement on the cluster page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -29,7 +30,7 @@ describe('a replacement on the page of a cluster', () => {
   after(() => stage?.dispose());
 
   const dialog = () => page.getByRole('dialog');
-  /** As a notice that comes and goes: the page below may say the same for a moment. */
+  /** Looks for the toast, because the page beneath may briefly show the same text. */
   const told = (text: string): Promise<void> => page.getByRole('alert').getByText(text).first().waitFor();
   const joins = (member: ClusterMemberRow): void => {
     const { cluster } = web.state;
@@ -44,7 +45,7 @@ describe('a replacement on the page of a cluster', () => {
     await dialog().getByText(`${name} is being replaced`).waitFor();
   };
 
-  it('goes through its steps, and goes on when it was closed', async () => {
+  it('goes through its steps, and resumes after being closed', async () => {
     web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
@@ -82,7 +83,7 @@ describe('a replacement on the page of a cluster', () => {
     );
   });
 
-  it('lets the one that is there give away its mails first, and tells how far it is', async () => {
+  it('lets the existing member hand over its messages first, and shows the progress', async () => {
     const spare = { ...newcomer, name: 'gw-4' };
     web.state.cluster = { ...three, members: [self, second, { ...third, alive: true }, spare] };
     web.state.drain = { ...web.state.drain, draining: false, left: 5, handedOver: 0 };
@@ -107,7 +108,7 @@ describe('a replacement on the page of a cluster', () => {
     assert.deepEqual(commands(from), [`replace ${LOST}: an old machine`, `replace ${LOST}: an old machine`]);
   });
 
-  it('takes a witness out first, then asks for the new one', async () => {
+  it('removes a witness first, then asks for the new one', async () => {
     web.state.cluster = pairWithWitness;
     const witness = pairWithWitness.members[2]!;
     const from = web.state.commands.length;
@@ -128,7 +129,7 @@ describe('a replacement on the page of a cluster', () => {
     );
   });
 
-  it('is called off, with a reason', async () => {
+  it('is cancelled with a reason', async () => {
     web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Replace gw-3' }).click();
@@ -143,7 +144,7 @@ describe('a replacement on the page of a cluster', () => {
     await page.getByRole('button', { name: 'Replace gw-3' }).waitFor();
   });
 
-  it('calls off a new generation while that is possible', async () => {
+  it('cancels a new generation while that is still possible', async () => {
     const making = 'a new generation is being created';
     web.state.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
     await page.goto(`${web.url}/cluster`);
@@ -156,7 +157,7 @@ describe('a replacement on the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

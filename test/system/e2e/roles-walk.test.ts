@@ -1,6 +1,7 @@
 /**
- * Every page in every role, in a real browser. What menu and tabs offer opens without a refusal; every other page says that it is
- * not for this role. The same for each single permission of custom roles. The administrator's pages are in sweep.test.ts.
+ * Every page in every role, in a real browser. Everything that the menu and tabs offer opens without a permission
+ * error, and every other page says that it is not available to this role. The same is checked for each single
+ * permission of a custom role. The administrator's pages are covered by sweep.test.ts.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -11,7 +12,7 @@ import { OFFERED } from '../../support/e2e/look.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 import { forbiddenCalls, menuRoutes, navigate, watchCalls } from './routes.ts';
 
-/** The role may read these, and reaches them by a link; its menu does not have them. */
+/** Pages that the role may read and reaches by a link, but that are not in its menu. */
 const BY_LINK: Readonly<Record<string, string>> = {
   'policy-operator': '/certificates/time-stamps',
   auditor: '/system/setup',
@@ -31,7 +32,7 @@ describe('the pages in each role', () => {
   });
   after(() => stage?.dispose());
 
-  /** The session stays: roles are looked up at each request. */
+  /** The session stays valid, because roles are looked up on each request. */
   async function become(rights: object): Promise<void> {
     const { operators } = stage.web.state;
     operators.set('admin', { ...operators.get('admin')!, permissions: [], ...rights });
@@ -50,7 +51,7 @@ describe('the pages in each role', () => {
   }
 
   for (const role of ROLES.slice(1)) {
-    it(`${role}: opens what is offered, and is told about the rest`, async () => {
+    it(`${role}: opens the pages offered, and is denied the rest`, async () => {
       await become({ roles: [role] });
       const offered = await walk();
       const others = everyPage.filter((path) => !offered.includes(path));
@@ -58,7 +59,7 @@ describe('the pages in each role', () => {
       else assert.ok(others.length > 10);
       for (const path of others.filter((one) => one !== BY_LINK[role])) {
         await navigate(page, path);
-        if (new URL(page.url()).pathname !== path) continue; // A place of the menu that leads on.
+        if (new URL(page.url()).pathname !== path) continue; // A menu entry that redirects.
         await page
           .getByText('You do not have permission')
           .first()
@@ -69,7 +70,7 @@ describe('the pages in each role', () => {
   }
 
   it('each permission alone leads to pages that work', async () => {
-    const areas = new Map(PERMISSIONS.map(({ area, name }) => [area, name])); // To change, where there is that.
+    const areas = new Map(PERMISSIONS.map(({ area, name }) => [area, name])); // Uses the permission to change, where there is one.
     for (const permission of areas.values()) {
       await become({ roles: [], permissions: [permission] });
       const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));

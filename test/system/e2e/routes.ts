@@ -1,4 +1,4 @@
-/** The routes of the admin page, read from its router, and navigation between them without a page load. */
+/** The routes of the admin UI, read from its router, and navigation between them without a page load. */
 import type { Page } from 'playwright-core';
 import { IS_DRAWN } from '../../support/e2e/look.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -23,7 +23,7 @@ const WATCH_CALLS = `window.calls = { underWay: 0, forbidden: [] };
     }
   })(fetch)`;
 
-/** Before the page is loaded; the functions below need it. */
+/** Call this before the page is loaded; the functions below depend on it. */
 export async function watchCalls(page: Page): Promise<void> {
   await page.addInitScript(WATCH_CALLS);
 }
@@ -38,7 +38,7 @@ export const allRoutes = (page: Page): Promise<string[]> =>
 export const menuRoutes = async (page: Page): Promise<string[]> =>
   (await allRoutes(page)).filter((route) => !route.includes('$') && !LINKED_ONLY.includes(route));
 
-/** Waits until the page is drawn and has all its answers. */
+/** Waits until the page has rendered and all its API calls have finished. */
 export const settled = (page: Page): Promise<void> =>
   until(
     () =>

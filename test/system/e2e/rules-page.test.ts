@@ -1,5 +1,5 @@
 /**
- * The rules in a real browser: from the cards and their source to what is in force, and a mail that is only tried.
+ * The rule editor in a real browser: from the cards and their source to a published rule set, and dry runs.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of the rules', () => {
+describe('the policy page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -22,7 +22,7 @@ describe('the page of the rules', () => {
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
-  it('takes a change of the rules from the cards to what is in force', async () => {
+  it('takes a rule change from the cards to publication', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('button', { name: 'Add rule at top' }).click();
@@ -68,7 +68,7 @@ describe('the page of the rules', () => {
     await shot('dry-run');
   });
 
-  it('keeps lists, days and words for commands, and offers them to conditions', async () => {
+  it('saves lists, days and command words, and offers them in conditions', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByLabel('New list').fill('board');
@@ -110,7 +110,7 @@ describe('the page of the rules', () => {
     await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
   });
 
-  it('tries a message file, and says what is wrong with another one', async () => {
+  it('dry-runs a message file, and reports what is wrong with another', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('tab', { name: 'Test a message' }).click();
     const choose = page.locator('input[type=file]');
@@ -119,7 +119,7 @@ describe('the page of the rules', () => {
     await tryIt.click();
     await page.getByText('This is not a message file').waitFor();
     await page.getByRole('button', { name: 'Remove file' }).click();
-    // Made in the page: handing it so many octets takes many seconds.
+    // Created in the page, because passing it this many bytes takes many seconds.
     await choose.waitFor({ state: 'attached' });
     await page.evaluate(`{
       const input = document.querySelector('input[type=file]');
@@ -139,7 +139,7 @@ describe('the page of the rules', () => {
     await shot('dry-run-file');
   });
 
-  it('reads senders as they are typed, and says before the publication which mail has no rule', async () => {
+  it('parses senders as they are typed, and shows before publishing which mail no rule matches', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('button', { name: 'Remove “Incoming”' }).click();
@@ -161,7 +161,7 @@ describe('the page of the rules', () => {
     await accessible('publish with a gap');
   });
 
-  it('offers the exception for meeting requests, with its reason, until a rule asks for them', async () => {
+  it('offers the exception for meeting requests, with its reason, until a rule covers them', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Continue editing' }).click();
     const reason = page.getByText('no response buttons for a signed or encrypted meeting request');
@@ -176,7 +176,7 @@ describe('the page of the rules', () => {
     });
   });
 
-  it('chooses a time for the draft, calls it off, and goes back to the rules before', async () => {
+  it('schedules the draft, cancels the schedule, and reverts to the previous rules', async () => {
     const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
     const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
     await press('Schedule');
@@ -194,7 +194,7 @@ describe('the page of the rules', () => {
     assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

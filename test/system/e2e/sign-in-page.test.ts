@@ -1,5 +1,6 @@
 /**
- * Second factors, the question before the dangerous, and single sign-on, in Chromium with its virtual authenticator.
+ * Two-factor authentication, reauthentication before dangerous actions, and single sign-on, in Chromium with its
+ * virtual authenticator.
  *
  * @story
  */
@@ -12,7 +13,7 @@ import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { CLIENT, type IdentityProvider, identityProvider } from '../node/admin/server/identity-provider.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('signing in on the page', () => {
+describe('signing in to the admin UI', () => {
   let stage: PageStage;
   let page: Page;
   let provider: IdentityProvider;
@@ -30,7 +31,7 @@ describe('signing in on the page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
-    provider = await identityProvider([stage.web.url]); // 127.0.0.1 is another site than localhost.
+    provider = await identityProvider([stage.web.url]); // 127.0.0.1 and localhost are different sites.
     const chromium = await page.context().newCDPSession(page);
     await chromium.send('WebAuthn.enable');
     const able = { hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
@@ -44,7 +45,7 @@ describe('signing in on the page', () => {
     await provider?.stop();
   });
 
-  it('has an app set up before anything else once a second factor is demanded', async () => {
+  it('requires an authenticator app to be set up first once 2FA is mandatory', async () => {
     await page.goto(`${stage.web.url}/operators/sign-in`);
     await page.getByRole('switch', { name: 'Require two-factor authentication' }).click();
     await page.getByRole('switch', { name: 'Require reauthentication' }).click();
@@ -60,12 +61,12 @@ describe('signing in on the page', () => {
     await page.getByText('Recovery codes: 8').waitFor();
   });
 
-  it('asks before the dangerous, and then goes on by itself', async () => {
+  it('reauthenticates before a dangerous action, and then continues automatically', async () => {
     stage.web.advance(RECENT_MS + 1);
     await press('Create account');
     await withReason('Create account');
     const dialog = page.getByRole('dialog', { name: 'Confirm your identity' });
-    await dialog.locator('input:focus').press('Escape'); // Closes this one only: the reason below it stays.
+    await dialog.locator('input:focus').press('Escape'); // Closes only this dialog; the reason dialog beneath it stays open.
     await page.locator('[role=dialog] button:focus', { hasText: 'Create account' }).waitFor();
     assert.equal(await page.getByLabel('Reason').inputValue(), 'asked for by the audit');
     await page.keyboard.press('Enter');
@@ -78,7 +79,7 @@ describe('signing in on the page', () => {
     await press('I have saved this');
   });
 
-  it('makes a passkey, which signs in alone and as the second step', async () => {
+  it('creates a passkey that works alone and as the second factor', async () => {
     await page.getByRole('link', { name: 'admin', exact: true }).click();
     await press('Add passkey');
     await page.getByLabel('Passkey name').fill('Laptop');
@@ -99,7 +100,7 @@ describe('signing in on the page', () => {
     assert.deepEqual(stage.complaints, []);
   });
 
-  it('signs in at an identity provider on another site, and confirms there in another tab', async () => {
+  it('signs in at an identity provider on another site, and reauthenticates there in another tab', async () => {
     provider.people.set('u-7', { preferred_username: 'nora', groups: ['it'] });
     await page.goto(`${stage.web.url}/operators/sign-in`);
     await press('Add provider');
@@ -115,7 +116,7 @@ describe('signing in on the page', () => {
     await stage.check('sign-in-settings');
     await press('Sign out');
     await page.getByText('Continue with Staff').waitFor();
-    stage.web.advance(-RECENT_MS * 2); // The provider has the real clock.
+    stage.web.advance(-RECENT_MS * 2); // The provider uses the real clock.
     await press('Continue with Staff');
     await page.getByLabel('Who').fill('u-7');
     await page.keyboard.press('Enter');

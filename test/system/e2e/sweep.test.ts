@@ -1,7 +1,7 @@
 /**
- * Every route of the admin page, with each of its tabs, filled with data: no serious finding of axe, readable in dark mode,
- * no wider than a phone, and no complaint from the browser. The routes come from the router, so a new one is included.
- * The tests of single pages check only the states that this one does not reach.
+ * Every route of the admin UI and each of its tabs, filled with data: no serious axe findings, readable in dark mode,
+ * no wider than a phone, and no browser errors. The routes come from the router, so new ones are included
+ * automatically. The tests of single pages check only the states that this one does not reach.
  */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * The pages about the machine in a real browser: run level, restart, an ending certificate, a change of the network.
+ * The system pages in a real browser: run level, restart, an expiring certificate and a network change.
  *
  * @story
  */
@@ -10,7 +10,7 @@ import { type PageStage, pageStage } from './page-stage.ts';
 
 const DAY_MS = 86_400_000;
 
-describe('the pages about the machine', () => {
+describe('the system pages', () => {
   let stage: PageStage;
   let page: Page;
   before(async () => {
@@ -30,7 +30,7 @@ describe('the pages about the machine', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   }
 
-  it('leads from the alarm of an ending certificate to its replacement', async () => {
+  it('lead from the alert about an expiring certificate to its replacement', async () => {
     const ending = { count: 1, name: 'receive.tlsCertificate', endsAtMs: Date.now() + DAY_MS };
     Object.assign(stage.web.state, { status: { ...stage.web.state.status, ending } });
     await page.reload();
@@ -54,7 +54,7 @@ describe('the pages about the machine', () => {
     await stage.readableInDark('tls certificates');
   });
 
-  it('drains a gateway, shows what is left, and restarts a process', async () => {
+  it('drain a gateway, show what is left, and restart a process', async () => {
     await page.getByRole('link', { name: 'Gateways' }).click();
     await press('Drain');
     await confirm('Drain');
@@ -69,7 +69,7 @@ describe('the pages about the machine', () => {
     await stage.readableInDark('machines');
   });
 
-  it('tries a change of the network, which is still to be kept after a reload', async () => {
+  it('apply a network change provisionally, and still ask for confirmation after a reload', async () => {
     await page.getByRole('link', { name: 'Network', exact: true }).click();
     await press('Edit: lan0');
     await page.getByLabel('Routes').fill('default via 192.0.2.254\n10.0.0.0/8 via 192.0.2.2');

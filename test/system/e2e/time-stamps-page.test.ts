@@ -1,5 +1,5 @@
 /**
- * Time stamp servers in a real browser: added, tried, removed; and the rule that asks for a time stamp.
+ * Adding, testing and removing time stamp servers in a real browser, and the rule that requests a time stamp.
  *
  * @story
  */
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of time stamps', () => {
+describe('the time stamps page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -20,7 +20,7 @@ describe('the page of time stamps', () => {
   });
   after(() => stage?.dispose());
 
-  it('tries the servers, and says what is wrong', async () => {
+  it('tests the servers and reports what is wrong', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Timestamps' }).click();
     const tries = page.getByRole('button', { name: 'Test', exact: true });
@@ -52,7 +52,7 @@ describe('the page of time stamps', () => {
     );
   });
 
-  it('is asked for by a rule', async () => {
+  it('lets a rule request a time stamp', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('button', { name: 'Edit “Outgoing”' }).click();

@@ -1,6 +1,6 @@
 /**
- * A year later an auditor picks a day: on a real gateway, something of each page is changed, and the earlier moment answers as it
- * did then, by API, by command line and in a real browser.
+ * An auditor's view of a past day. On a real gateway, something is changed on each page, and the earlier moment must
+ * still give the same responses through the API, the command line and a real browser.
  *
  * @story
  */
@@ -33,13 +33,13 @@ after(async () => {
 });
 
 describe('a past moment, by API and command line', () => {
-  it('is tried with a change for every procedure: a new one needs its change in past-changes.ts', () => {
+  it('is tested with a change for every procedure: a new one needs its change in past-changes.ts', () => {
     const { then, later } = stage;
     const same = [...AS_IT_WAS].filter((name) => isDeepStrictEqual(then.answers[name], later.answers[name]));
     assert.deepEqual(same.sort(), Object.keys(NEVER_DIFFER).sort());
   });
 
-  it('answers everything as it was answered then, before the changes and after them', async () => {
+  it('returns every response as it was at that time, before and after the changes', async () => {
     const { layout, things, then, later } = stage;
     for (const { at, answers } of [then, later]) {
       const again = await answersOf(adminClient(layout, null, at), things);
@@ -48,7 +48,7 @@ describe('a past moment, by API and command line', () => {
     assert.ok(!existsSync(join(layout.root, 'past')));
   });
 
-  it('refuses changes, what is not in the log, and moments that the log lacks', async () => {
+  it('rejects changes, queries for state outside the log, and moments that the log does not cover', async () => {
     const { layout, then } = stage;
     const past = adminClient(layout, null, then.position);
     await assert.rejects(past.change('people.addDomain', { domain: 'late.example' }), {
@@ -87,7 +87,7 @@ describe('a past moment, by API and command line', () => {
     assert.doesNotMatch(await good(run('operators', '--at', then.position)), /otto/);
   });
 
-  it('differs from now in the same rows on the page and by command, each with who and why', async () => {
+  it('shows the same differences from now in the admin UI and on the command line, with who and why', async () => {
     const { now, then } = stage;
     let found = await now.query<Difference & { state: string; until: string }>('audit.difference', {
       from: then.position,
@@ -126,7 +126,7 @@ describe('a past moment, by API and command line', () => {
     assert.doesNotMatch(JSON.stringify([found, told]), /argon2|ciphertext/);
   });
 
-  it('has the history of one rule, person, certificate and operator', async () => {
+  it('has the history of a single rule, user, certificate and administrator', async () => {
     assert.match(
       await good(run('audit', 'history', 'rule', 'Board')),
       /added, place 1 +cli +winter\n(.*\n)+.*changed, place 1 +cli +no more mail\n +- .*encrypt\n(.*\n)+ +\+ .*delete/,
@@ -143,7 +143,7 @@ describe('a past moment, by API and command line', () => {
     assert.equal((await run('audit', 'history', 'rule', 'Never')).code, 1);
   });
 
-  it('names who came to the command line by sudo', async () => {
+  it('names the user who ran the command line through sudo', async () => {
     process.env.SUDO_USER = 'anna';
     await good(run('domains', 'add', 'anna.example', '--reason', 'new')).finally(
       () => delete process.env.SUDO_USER,

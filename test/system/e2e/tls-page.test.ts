@@ -1,8 +1,8 @@
-/** What protects mail to a domain, and how TLS with others went, in a real browser. */
+/** The TLS policy for a domain and the results of outgoing TLS, in a real browser. */
 import { after, before, describe, it } from 'node:test';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the page of TLS to other domains', () => {
+describe('the outgoing TLS page', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -10,7 +10,7 @@ describe('the page of TLS to other domains', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows what has failed, and looks at a domain', async () => {
+  it('shows failures and checks a domain', async () => {
     const { page } = stage;
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Outbound TLS' }).click();

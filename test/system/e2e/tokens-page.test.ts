@@ -1,4 +1,4 @@
-/** API tokens in a real browser: made, shown once, revoked. */
+/** API tokens in a real browser: created, shown once and revoked. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { type PageStage, pageStage } from './page-stage.ts';
@@ -10,7 +10,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('makes a token with a chosen scope, shows it once, and revokes it', async () => {
+it('creates a token with a chosen scope, shows it once, and revokes it', async () => {
   const { page, web } = stage;
   await page.goto(`${web.url}/operators`);
   await page.getByRole('link', { name: 'API tokens' }).click();

@@ -1,4 +1,4 @@
-/** The texts of the page: each language has every text, with the same places to fill, and every text that is asked for is there. */
+/** The admin UI's texts: each language has every text with the same placeholders, and every key in use exists. */
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -30,16 +30,16 @@ const english = read('en');
 const translator = (lng: string) =>
   createInstance().init({ lng, nsSeparator: false, resources: { [lng]: { translation: adminTexts(lng) } } });
 
-describe('the texts of the page', () => {
+describe('the admin UI texts', () => {
   for (const language of ['de', 'nl']) {
-    it(`are all there in ${language}, with the same places to fill`, () => {
+    it(`are complete in ${language}, with the same placeholders`, () => {
       const texts = read(language);
       assert.deepEqual([...texts.keys()].sort(), [...english.keys()].sort());
       for (const [key, text] of texts) assert.deepEqual(placesOf(text), placesOf(english.get(key)!), key);
     });
   }
 
-  it('are there for every key that a page names', () => {
+  it('exist for every key that a page uses', () => {
     const missing: string[] = [];
     for (const file of globSync('admin-ui/src/**/*.{ts,tsx}')) {
       for (const match of readFileSync(file, 'utf8').matchAll(/\bt\(\s*'([^']+)'/g)) {
@@ -50,12 +50,12 @@ describe('the texts of the page', () => {
     assert.deepEqual(missing, []);
   });
 
-  it('are there for every process', () => {
+  it('exist for every process', () => {
     for (const name of PROCESS_NAMES)
       for (const key of [`process.${name}`, `processDoes.${name}`]) assert.ok(english.has(key), key);
   });
 
-  it('are there for every event that the page Log can show', async () => {
+  it('exist for every event that the audit log can show', async () => {
     const missing = (await formsWritten())
       .map(({ kind }) => kind)
       .filter((kind) => !english.has(`event.${kind}`));
@@ -79,7 +79,7 @@ describe('the texts of the page', () => {
     );
   });
 
-  it('are there for every result of a dry run', async () => {
+  it('exist for every result of a dry run', async () => {
     const { reasonText } = await import(pathToFileURL('admin-ui/src/locale/reasons.ts').href);
     const t = await translator('en');
     const copies = [null, 'smime', 'openpgp', 'pdf', 'webmail'].flatMap((encrypt) =>

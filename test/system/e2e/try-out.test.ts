@@ -1,6 +1,6 @@
 /**
- * The first minute of a newcomer, in a real browser over the whole real gateway: starts it, signs in with the password it
- * printed, sends a sample, sees it leave encrypted, reads it as the partner, answers, sees the answer arrive opened.
+ * A new user's first minute, in a real browser with a complete gateway: start it, sign in with the printed password,
+ * send a sample, see it leave encrypted, read it as the recipient, reply, and see the reply arrive decrypted.
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  *
@@ -45,7 +45,7 @@ describe('the first minute', () => {
     await gateway?.remove();
   });
 
-  /** Without the notes that go by themselves; a phone's as far as its screen goes. */
+  /** Omits transient notifications. Phone screenshots cover only the viewport. */
   async function shot(name: string): Promise<void> {
     if (!SCREENSHOTS) return;
     const notes = page.locator('.mantine-Notification-closeButton');
@@ -62,7 +62,7 @@ describe('the first minute', () => {
       .textContent()
       .then((text) => text ?? '');
 
-  it('says where the page is, and the password for it', async () => {
+  it('prints the address of the admin UI and its password', async () => {
     const output = gateway.output();
     assert.ok(output.includes(`Admin page   ${gateway.webUrl}/`), output);
     const password = /password (\S+) \(shown only now\)/.exec(output)?.[1] ?? '';
@@ -74,7 +74,7 @@ describe('the first minute', () => {
     await page.getByText('Nothing sent yet').waitFor();
   });
 
-  it('shows the sample as it left, closed, and as the partner reads it', async () => {
+  it('shows the sample as it was sent, encrypted, and as the recipient reads it', async () => {
     await page.getByRole('button', { name: 'Send with S/MIME' }).click();
     await row('S/MIME, encrypted').click();
     await page.getByText('External user’s view').waitFor();
@@ -88,7 +88,7 @@ describe('the first minute', () => {
     await shot('try-out-sent');
   });
 
-  it('takes an encrypted answer in, opened and judged', async () => {
+  it('receives an encrypted reply, and decrypts and verifies it', async () => {
     await page.getByRole('button', { name: 'Send encrypted reply' }).click();
     await row('Re: Laboratory results').getByText('decrypted and verified').click();
     await page.getByText('Status shown to the recipient').waitFor();
@@ -113,7 +113,7 @@ describe('the first minute', () => {
       .waitFor();
   });
 
-  it('shows a mail of any mail program, and gives one back that cannot be protected', async () => {
+  it('shows a message from any mail client, and bounces one that cannot be protected', async () => {
     const mail =
       'From: Carol <carol@example.org>\r\nTo: stranger@elsewhere.example\r\nSubject: Plans\r\n' +
       'Message-ID: <plans@example.org>\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\nsecret plans\r\n';
@@ -127,7 +127,7 @@ describe('the first minute', () => {
     assert.ok(!(await source()).includes('secret plans'), 'nothing left in clear');
   });
 
-  it('tells the way of each mail', async () => {
+  it('shows the trace of each message', async () => {
     await page.getByRole('link', { name: 'Message tracking', exact: true }).click();
     await page.getByText('bob@partner.example').first().waitFor();
     await shot('try-out-mails');
@@ -148,7 +148,7 @@ describe('the first minute', () => {
     await shot('try-out-phone');
   });
 
-  it('asks nothing of any other machine', () => {
+  it('makes no requests to any other machine', () => {
     assert.deepEqual(complaints, []);
   });
 });

@@ -1,10 +1,10 @@
-/** An upgrade from the page, in a real browser: its plan, how far it is, a fault, the way on and the way out. */
+/** An upgrade from the admin UI in a real browser: its plan, its progress, a failure, resuming and cancelling. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
-describe('an upgrade on the page of a cluster', () => {
+describe('an upgrade on the cluster page', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -19,7 +19,7 @@ describe('an upgrade on the page of a cluster', () => {
     stage.web.state.upgrade = { ...stage.web.state.upgrade!, ...change };
   };
 
-  it('is planned, followed, resumed and called off', async () => {
+  it('is planned, monitored, resumed and cancelled', async () => {
     const { page, web } = stage;
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);

@@ -1,5 +1,6 @@
 /**
- * The management of webmail in a real browser: a password made anew, an account closed, a server added and removed, the settings.
+ * Webmail administration in a real browser: resetting a password, closing an account, adding and removing a server, and
+ * the settings.
  *
  * @story
  */
@@ -16,7 +17,7 @@ const PETRA = 'petra@partner.example';
 const READ_ID = 'gateway-1.1.01JDC0A0000000000000000011';
 const UNREAD_ID = 'gateway-1.1.01JDC0A0000000000000000012';
 
-describe('the page of webmail', () => {
+describe('the webmail page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -43,7 +44,7 @@ describe('the page of webmail', () => {
     }
   });
 
-  it('makes a new password after a reason, by keyboard alone, and shows it once', async () => {
+  it('resets a password with a reason, by keyboard alone, and shows it once', async () => {
     await page.goto(`${web.url}/webmail`);
     await page.getByRole('button', { name: 'Actions for maria@client.example' }).focus();
     await page.keyboard.press('Enter');
@@ -69,7 +70,7 @@ describe('the page of webmail', () => {
     assert.equal(await page.getByText('k7qm-2xwd-9hta-0vbe').count(), 0);
   });
 
-  it('tells what happened to an account, and closes it', async () => {
+  it('shows the history of an account, and closes it', async () => {
     await page.getByRole('button', { name: 'Actions for petra@partner.example' }).click();
     await page.getByRole('menuitem', { name: 'History' }).click();
     await page.getByText('Webmail password reset').waitFor();
@@ -87,7 +88,7 @@ describe('the page of webmail', () => {
     });
   });
 
-  it('says that one server is too few, and adds another by its token', async () => {
+  it('warns that one server is not enough, and adds another by its token', async () => {
     await page.getByRole('tab', { name: 'Servers' }).click();
     await page.getByText('There is only one server').waitFor();
     await page.getByRole('button', { name: 'Add server' }).click();
@@ -113,7 +114,7 @@ describe('the page of webmail', () => {
     assert.deepEqual(lastCommand(), { name: 'remove webmail server dmz-2', reason: 'a new machine' });
   });
 
-  it('leads to the mails of a partner', async () => {
+  it("links to an external user's messages", async () => {
     await page.getByRole('tab', { name: 'Accounts' }).click();
     await page.getByRole('button', { name: 'Actions for maria@client.example' }).click();
     await page.getByRole('menuitem', { name: 'Messages to this user' }).click();
@@ -121,7 +122,7 @@ describe('the page of webmail', () => {
     await page.goBack();
   });
 
-  it('changes the settings after a reason', async () => {
+  it('changes the settings with a reason', async () => {
     await page.getByRole('tab', { name: 'Settings' }).click();
     const days = page.getByLabel('Keep messages for (days)');
     await days.click();
@@ -136,7 +137,7 @@ describe('the page of webmail', () => {
     assert.equal(lastCommand().name, 'set webmail policy');
   });
 
-  it('shows what became of a letter in its mailbox, and takes an unread one back', async () => {
+  it('shows the state of a message in its mailbox, and recalls an unread one', async () => {
     const [decided] = journals.protect;
     const [recipient] = decided?.recipients ?? [];
     const atMs = decided?.atMs ?? 0;
@@ -191,7 +192,7 @@ describe('the page of webmail', () => {
     assert.deepEqual(lastCommand(), { name: `recall webmail ${PETRA}`, reason: 'wrong client' });
   });
 
-  it('has heard no complaint of the browser', () => {
+  it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });
 });

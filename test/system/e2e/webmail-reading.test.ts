@@ -1,6 +1,6 @@
 /**
- * Pages of a mailbox in a browser, light and dark, from 320 pixels on: without a serious finding of axe, none wider than its window;
- * a mail's own page as high as it is; nothing of a hostile one runs.
+ * The mailbox pages in a browser, in light and dark mode, at widths from 320 pixels: no serious axe findings, no
+ * horizontal overflow, messages shown at full height, and no script execution from a hostile message.
  *
  * @story
  */
@@ -51,7 +51,7 @@ describe('a mailbox in a browser', () => {
     await stage.close();
   });
 
-  it('can be read by everybody, on every width, light and dark', async () => {
+  it('is accessible at every width, in light and dark mode', async () => {
     const letters = names.map((name) => `letters/${name}`);
     const parts = [`${letters[0]}/delete`, `${letters[0]}/pdf`];
     for (const place of ['inbox', 'sent', ...letters, ...parts, ...ACCOUNT]) {
@@ -63,14 +63,14 @@ describe('a mailbox in a browser', () => {
     }
   });
 
-  it('shows a mail in full height', async () => {
+  it('shows a message at full height', async () => {
     await page.goto(`${stage.url}/letters/${names[0]}`);
     await page.waitForFunction('document.querySelector("iframe").offsetHeight > 1000');
     const inner = 'document.querySelector("iframe").contentDocument.documentElement';
     assert.equal(await page.evaluate(`${inner}.scrollHeight > ${inner}.clientHeight + 1`), false);
   });
 
-  it('keeps the proportions of pictures on a phone', async () => {
+  it('keeps the aspect ratio of images on a phone', async () => {
     const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="900" height="600"/>';
     const sizes = [
       'width=900 height=600 style="width:9.375in;height:6.25in"',
@@ -93,14 +93,14 @@ describe('a mailbox in a browser', () => {
     assert.equal(boxes[3]?.height, 40);
   });
 
-  it('runs nothing of a mail', async () => {
+  it('runs no code from a message', async () => {
     await page.goto(`${stage.url}/letters/${names[2]}`);
     await page.frameLocator('iframe').getByText('words').waitFor();
     assert.match(await page.title(), /^Hostile/);
   });
 
-  it('is opened with a passkey behind the password', async () => {
-    const url = stage.url.replace('127.0.0.1', 'localhost'); // A passkey is for a name.
+  it('is opened with a passkey after the password', async () => {
+    const url = stage.url.replace('127.0.0.1', 'localhost'); // Passkeys need a host name.
     const signIn = async (): Promise<void> => {
       await page.goto(url);
       await page.fill('#address', 'mia@client.example');

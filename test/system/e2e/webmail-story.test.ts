@@ -1,6 +1,7 @@
 /**
- * Webmail as people live it, in a browser: the mail with the link, the told password and an own one, the letter, an answer with
- * photos, the next letter; on a phone and on a desk. Meanwhile the gateway is killed, and the webmail server is.
+ * Webmail end to end in a browser, on a phone and on a desktop: the notification with its link, the initial and the
+ * chosen password, the message, a reply with photos, and the next message. The gateway and the webmail server are each
+ * killed along the way.
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  */
@@ -54,7 +55,7 @@ describe('webmail in a browser', () => {
     await gateway?.remove();
   });
 
-  /** The link in the announcement of a letter, as the browser of this machine reaches it. */
+  /** The link in a new-message notification, rewritten for the local browser. */
   async function linkOf(address: string, number: number): Promise<string> {
     const told = (): CapturedMail[] => gateway.delivered.filter((mail) => mail.recipients.includes(address));
     await until(
@@ -79,7 +80,7 @@ describe('webmail in a browser', () => {
     );
 
   for (const { name, address, width, height } of PEOPLE) {
-    it(`is a letter, an answer with photos, and the next letter, on a ${name}`, async () => {
+    it(`handles a message, a reply with photos and the next message, on a ${name}`, async () => {
       const context = await browser.another({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
       let shots = 0;
@@ -115,7 +116,7 @@ describe('webmail in a browser', () => {
       await page.getByText('Clause seven is new.').waitFor();
       await look('letter');
 
-      // The gateway is gone while she writes.
+      // The gateway is down while she writes.
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('I agree.\nMia');
       const photo = (file: string) => ({
@@ -135,7 +136,7 @@ describe('webmail in a browser', () => {
       await gateway.start();
       await arrives(address, 'I agree.');
 
-      // The webmail server is gone while she writes once more.
+      // The webmail server is down while she writes again.
       await page.goto(await linkOf(address, 1));
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');

@@ -1,5 +1,5 @@
 /**
- * Writing in webmail on a phone: a draft that keeps itself, photos one after another, another try after the line broke.
+ * Writing in webmail on a phone: draft autosave, photos added one at a time, and a retry after a dropped connection.
  *
  * @story
  */
@@ -49,7 +49,7 @@ describe('writing in webmail with a browser', () => {
     await stage?.gateway.remove();
   });
 
-  it('keeps a draft by itself, and has it again after the page was loaded anew', async () => {
+  it('saves a draft automatically and restores it after a reload', async () => {
     await page.getByRole('textbox', { name: 'Message' }).fill('Here are the photos.');
     await page.getByText('Draft saved').waitFor();
     assert.match(page.url(), /draft=d\./);
@@ -59,7 +59,7 @@ describe('writing in webmail with a browser', () => {
     await fitsWidth(page, 'writing');
   });
 
-  it('sends photos that were chosen one after another, at the second try when the line broke', async () => {
+  it('sends photos that were added one at a time, on the second attempt after a dropped connection', async () => {
     for (const name of ['one.jpg', 'two.jpg']) {
       const photo = { name, mimeType: 'image/jpeg', buffer: Buffer.alloc(300_000, name) };
       await page.getByLabel('Attachments').setInputFiles(photo);

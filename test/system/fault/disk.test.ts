@@ -1,4 +1,4 @@
-/** On the running gateway: a sync of the spool fails, the file system fills up. */
+/** Disk faults on a running gateway: a spool sync fails, and the file system fills up. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { until } from '../../support/gateway/until.ts';
 
 const alice = 'alice@example.org';
 const WAIT_MS = 30_000;
-const DISK_MB = 160; // The log, its write buffers and some large mails.
+const DISK_MB = 160; // Enough for the log, its write buffers and a few large messages.
 
 let gateway: Gateway | null = null;
 let folder = '';
@@ -56,7 +56,7 @@ async function isReady(running: Gateway): Promise<boolean> {
 }
 
 describe('a sync of the spool fails', () => {
-  it('4xx from then on, health red, what was accepted is delivered; a restart after looking goes on', async () => {
+  it('replies 4xx and reports unhealthy from then on, delivers what it accepted, and recovers after a checked restart', async () => {
     const running = await runGateway();
     gateway = running;
     await running.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
@@ -107,7 +107,7 @@ describe('a sync of the spool fails', () => {
 });
 
 describe('the file system of the data folder is full', () => {
-  it('452 4.3.1, nothing partial, the gateway lives, and it goes on by itself when there is room', async () => {
+  it('replies 452 4.3.1, leaves nothing partial, keeps running, and recovers once there is space', async () => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-disk-'));
     disk = smallDisk(folder, DISK_MB);
     const running = await runGateway({ receive: { freeBytesMin: 1024 * 1024 } }, disk.mount);

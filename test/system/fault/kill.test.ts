@@ -1,7 +1,7 @@
 /**
- * Random processes of the running gateway, and all of them at once, are killed under load; 0 lost.
+ * Kills random processes of a running gateway, and all of them at once, under load. No message may be lost.
  *
- * SEALGATE_FAULT_KILLS sets how many (default 15), SEALGATE_FAULT_SEED sets another seed.
+ * SEALGATE_FAULT_KILLS sets the number of kills (default 15), and SEALGATE_FAULT_SEED the seed.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -9,7 +9,7 @@ import { killUnderLoad } from '../../support/fault/kill-load.ts';
 
 const KILLS = Number(process.env.SEALGATE_FAULT_KILLS ?? 15);
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
-const BUDGET_MS = 170_000; // Of kills; a busy machine that makes fewer says so.
+const BUDGET_MS = 170_000; // The time allowed for the kills. The test reports if a busy machine manages fewer.
 
 describe('a gateway whose processes are killed under load', () => {
   it(`loses nothing in ${KILLS} kills, seed ${SEED}`, async (t) => {

@@ -1,8 +1,8 @@
 /**
- * Faults under the spool: kills, failing syncs, a full disk. The process runs as in production,
- * a program of its own under the permission model; each mail carries an id, and every 250 is looked for afterwards.
+ * Spool faults: kills, failing syncs and a full disk. The process runs as in production, separately and under the
+ * permission model. Each message carries an ID, and every one that got a 250 must be found afterwards.
  *
- * SEALGATE_FAULT_RUNS sets how many kills (default 6).
+ * SEALGATE_FAULT_RUNS sets the number of kills (default 6).
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -21,7 +21,7 @@ import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;
 
-/** What is said to strace: faults only, nothing is written. */
+/** The strace arguments: inject faults only, without any output. */
 const strace = (...rules: string[]): string[] => [
   'strace',
   '-f',
@@ -45,7 +45,7 @@ async function send(talk: SmtpTalk, id: string, bodyBytes = 200): Promise<string
   return (await talk.answer())?.lines[0] ?? null;
 }
 
-/** Sends over several connections until the process is gone; gives the ids of all mails that were answered 250. */
+/** Sends over several connections until the process is gone. Returns the IDs of all messages that got a 250. */
 async function load(receive: ChildReceive, run: number, onAck: (count: number) => void): Promise<string[]> {
   const acknowledged: string[] = [];
   const connections = Array.from({ length: CONNECTIONS }, async (_, connection) => {
@@ -72,11 +72,11 @@ describe('receive is killed', () => {
   afterEach(() => folder.remove());
 
   const idsSpooled = async (): Promise<Set<string>> => {
-    const mails = await folder.mails(); // Throws when one of them cannot be read whole.
+    const mails = await folder.mails(); // Throws if one of them cannot be read completely.
     return new Set(mails.map(({ octets }) => /X-Id: (\S+)/.exec(octets.subarray(0, 2000).toString())![1]!));
   };
 
-  it(`at any moment of ${RUNS} runs: every mail that got 250 is there, whole`, async () => {
+  it(`at a random moment, in ${RUNS} runs: every message that got a 250 is intact`, async () => {
     const acknowledged: string[] = [];
     for (let run = 0; run < RUNS; run += 1) {
       const receive = await childReceive(folder);
@@ -120,14 +120,14 @@ describe('receive is killed', () => {
 
 describe('a sync fails', () => {
   for (const which of ['pwrite64', 'fdatasync', 'fsync']) {
-    it(`${which}: nothing more is accepted, loudly, until someone has looked`, async () => {
+    it(`${which}: reports the error and accepts nothing more until an administrator has checked`, async () => {
       const folder = spoolFolder();
-      const rule = `${which}:error=EIO:when=2`; // The third one would succeed: it must not be believed.
+      const rule = `${which}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
       const receive = await childReceive(folder, { before: strace(rule), threads: 1 });
       const talk = await SmtpTalk.greeted(receive.port);
       const other = await SmtpTalk.greeted(receive.port);
       await other.envelope();
-      const bodyBytes = which === 'fdatasync' ? 400_000 : 200; // Only a mail that streamed is synced by it.
+      const bodyBytes = which === 'fdatasync' ? 400_000 : 200; // Only a streamed message is synced by this call.
       assert.match((await send(talk, 'first', bodyBytes))!, /^250 /);
       assert.match((await send(talk, 'second', bodyBytes))!, /^451 4\.3\.0 /);
       await talk.says('MAIL FROM:<a@sender.example>', '451 4.3.0');
@@ -150,7 +150,7 @@ describe('a sync fails', () => {
 });
 
 describe('no space', () => {
-  it('ENOSPC from a write: 452 4.3.1, nothing partial, and it goes on', async () => {
+  it('ENOSPC from a write: 452 4.3.1, nothing partial, and it keeps running', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder, {
       before: strace('pwrite64:error=ENOSPC:when=3'),
@@ -194,7 +194,7 @@ describe('no space', () => {
     }
   });
 
-  it('less than the reserve: refused at MAIL, before anything is sent', async () => {
+  it('less space than the reserve: rejected at MAIL, before any data is sent', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder, { freeBytesMin: Number.MAX_SAFE_INTEGER });
     const talk = await SmtpTalk.greeted(receive.port);
@@ -205,8 +205,8 @@ describe('no space', () => {
   });
 });
 
-describe('the spool in clear', () => {
-  it('shows nothing of a mail or its envelope', async () => {
+describe('the spool on disk', () => {
+  it('reveals nothing of a message or its envelope', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder);
     const talk = await SmtpTalk.greeted(receive.port);
@@ -216,7 +216,7 @@ describe('the spool in clear', () => {
       await talk.expect(250);
     }
     await talk.envelope();
-    talk.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(50_000)}`); // Streams, never ends.
+    talk.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(50_000)}`); // A streamed message that never ends.
     while (readdirSync(folder.layout.spoolIncoming).length === 0) await new Promise(setImmediate);
     const files = readdirSync(join(folder.root, 'spool'), { recursive: true, withFileTypes: true });
     const contents = files.filter((f) => f.isFile()).map((f) => readFileSync(join(f.parentPath, f.name)));
@@ -229,7 +229,7 @@ describe('the spool in clear', () => {
   });
 });
 
-/** An ext4 of 64 MB in a file; null where that is not allowed. */
+/** A 64 MB ext4 file system in a file; null if mounting one is not permitted. */
 function smallDisk(): { path: string; remove(): void } | null {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-disk-'));
   const image = join(folder, 'image');
@@ -256,7 +256,7 @@ function smallDisk(): { path: string; remove(): void } | null {
   };
 }
 
-/** Takes all the space, block by block at the end. */
+/** Fills all the space, block by block at the end. */
 function fill(path: string): void {
   for (const bytes of [1024 * 1024, 4096]) {
     try {

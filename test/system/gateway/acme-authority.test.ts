@@ -1,6 +1,7 @@
 /**
- * People get certificates from an authority that speaks ACME, without anybody doing anything: the gateway answers the mails
- * that prove their addresses. The authority is the test's own (acme-server.ts); Unbound, OpenSSL and the mails are real.
+ * Users get certificates from an ACME CA automatically: the gateway answers the challenge emails that prove their
+ * addresses. The CA is the test's own (acme-server.ts); Unbound, OpenSSL and the messages are real.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -70,8 +71,8 @@ async function trust(root: Buffer): Promise<void> {
 const request = (address: string) =>
   gateway.admin.change<IssuerOutcome>('issuers.request', { address, reason: 'test' });
 
-describe('an authority that speaks ACME', () => {
-  it('is connected by command, with the contract that the account belongs to', async () => {
+describe('an ACME CA', () => {
+  it('is connected from the command line, with an external account binding', async () => {
     const file = (name: string, content: string): string => {
       writeFileSync(join(gateway.folder, name), content);
       return join(gateway.folder, name);
@@ -85,7 +86,7 @@ describe('an authority that speaks ACME', () => {
     assert.match(await good(run('authorities', 'connections')), /example\.org +acme +https:/);
   });
 
-  it('certifies who signs, without anybody asking; the person sees nothing of its mails', async () => {
+  it('automatically certifies a user who signs, and the user never sees its messages', async () => {
     const send = async (subject: string) => {
       const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
       await submit(gateway.insidePort, { from: alice, to: [bob], mail });
@@ -112,7 +113,7 @@ describe('an authority that speaks ACME', () => {
   });
 });
 
-describe('a challenge mail', () => {
+describe('a challenge email', () => {
   const carl = 'carl@example.org';
   let challenge: ChallengeMail;
 
@@ -125,7 +126,7 @@ describe('a challenge mail', () => {
     stage.sendBy(null);
   });
 
-  it('that the authority did not sign is a mail as any other', async () => {
+  it('is treated as ordinary mail if the CA did not sign it', async () => {
     const forged = [
       stage.write({ ...challenge, subject: 'ACME: unsigned-unsigned-unsigned' }, 'other.example'),
       stage.write(
@@ -151,14 +152,14 @@ describe('a challenge mail', () => {
     assert.match(problem?.why ?? '', /the address validation message was not accepted: .* DKIM signature/);
   });
 
-  it('that comes twice is answered once, and the order goes on', async () => {
+  it('is answered once if it arrives twice, and the order continues', async () => {
     const mail = await stage.write(challenge);
     await Promise.all([stage.deliver(challenge, mail), stage.deliver(challenge, mail)]);
     await issued(2);
     assert.equal(mailsTo(stage.server.from).length, 2);
   });
 
-  it('may be signed by S/MIME, with its header', async () => {
+  it('may be signed with S/MIME, including its header', async () => {
     const authority = opensslAuthority('Acme Mail');
     try {
       authority.issue('acme', stage.server.from);
@@ -194,7 +195,7 @@ describe('a challenge mail', () => {
     }
   });
 
-  it('that nobody waits for is a mail as any other', async () => {
+  it('is treated as ordinary mail if no order is waiting for it', async () => {
     const before = mailsTo(carl).length;
     await stage.deliver(
       challenge,

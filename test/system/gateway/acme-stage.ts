@@ -1,4 +1,4 @@
-/** An ACME authority whose mails reach a gateway, signed by the key that stands in its zone of DNS, and that reads the answers. */
+/** An ACME CA that sends its challenges to a gateway, signed with the key in its DNS zone, and reads the responses. */
 import { generateKeyPairSync } from 'node:crypto';
 import { createTransport } from 'nodemailer';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -8,7 +8,7 @@ import { type AcmeServer, acmeServer, type ChallengeMail } from '../../support/n
 
 const TXT = 16;
 
-/** RFC 8823 §3.1 (6.); nodemailer names only those that the mail has. */
+/** RFC 8823 §3.1 (6.). nodemailer lists only the fields that the message has. */
 const SIGNED =
   'From:Sender:Reply-To:To:Cc:Subject:Date:In-Reply-To:References:Message-ID:Auto-Submitted:Content-Type:Content-Transfer-Encoding';
 
@@ -17,9 +17,9 @@ export interface AcmeStage {
   readonly resolver: Resolver;
   /** Challenges that were sent, in order. */
   readonly challenges: readonly ChallengeMail[];
-  /** How the next ones reach the person; null: signed, and once. */
+  /** Overrides how later challenges are sent. Null sends each one once, signed. */
   sendBy(way: ((mail: ChallengeMail) => Promise<void>) | null): void;
-  /** As the authority writes it; `signedBy`: another domain than its own. */
+  /** Builds a challenge as the CA does. `signedBy` signs with a different domain. */
   write(mail: ChallengeMail, signedBy?: string): Promise<Buffer>;
   deliver(mail: ChallengeMail, octets: Buffer): Promise<void>;
   stop(): Promise<void>;
@@ -59,7 +59,7 @@ export async function acmeStage(gateway: () => Gateway): Promise<AcmeStage> {
     const answered = gateway()
       .arrival(mail.from, ({ text }) => text.includes(token))
       .then(({ text }) => server.receive(text));
-    answered.catch(() => {}); // Whoever waits for the certificate sees that it does not come.
+    answered.catch(() => {}); // A failure here shows up as a certificate that never arrives.
     void (way ?? (async (one) => deliver(one, await write(one))))(mail);
   });
   return {

@@ -1,6 +1,7 @@
 /**
- * Somebody outside writes a signed mail, and the answer leaves encrypted although nobody imported a certificate: OpenSSL is
- * the partner, with certificates of a CA that an operator trusts.
+ * An external user sends a signed message, and the reply is encrypted although nobody imported a certificate. OpenSSL
+ * plays the external user, with certificates from a CA that the administrator trusts.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -75,7 +76,7 @@ async function kept(address: string, count = 1): Promise<readonly CertificateRow
 const trust = (id: string | undefined): Promise<unknown> =>
   gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 
-/** What the overview says of keys that wait for a decision. */
+/** The overview's alert about keys that await a trust decision. */
 async function undecided(): Promise<Alert['facts'] | null> {
   const { alarms } = await gateway.admin.query<{ alarms: readonly Alert[] }>('status.overview');
   return alarms.find(({ code }) => code === 'keys-undecided')?.facts ?? null;
@@ -89,8 +90,8 @@ async function answerTo(address: string): Promise<CapturedMail> {
   return gateway.arrival(address, (m) => m.text.includes(`Subject: ${subject}\r\n`));
 }
 
-describe('the answer to a signed mail', () => {
-  it('is encrypted with the certificate that came with it, under an authority that came along', async () => {
+describe('the reply to a signed message', () => {
+  it('is encrypted with the certificate that came with the message, under a CA that came with it too', async () => {
     const bob = 'bob@partner.example';
     trusted.issue('bob', bob);
     await comesIn(trusted, { by: 'bob', from: bob, subject: 'first' });
@@ -101,7 +102,7 @@ describe('the answer to a signed mail', () => {
     assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
   });
 
-  it('goes to the certificate for encryption of somebody who signs with another one', async () => {
+  it('uses the encryption certificate of a sender who signs with a different one', async () => {
     const mona = 'mona@partner.example';
     trusted.issue('mona-sign', mona, 'sign');
     trusted.issue('mona-encrypt', mona, 'encrypt');
@@ -110,7 +111,7 @@ describe('the answer to a signed mail', () => {
     assert.match(trusted.decrypted('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
   });
 
-  it('is encrypted with a certificate that came as a file, as people send it when they are asked', async () => {
+  it('is encrypted with a certificate that arrived as an attachment', async () => {
     const paul = 'paul@partner.example';
     trusted.issue('paul', paul);
     const files = ['paul', 'issuing'].map((name) => {
@@ -130,7 +131,7 @@ describe('the answer to a signed mail', () => {
     assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
   });
 
-  it('takes nothing from a signature that is not valid, not of the sender, or of an unknown CA', async () => {
+  it("uses nothing from a signature that is invalid, not the sender's, or from an unknown CA", async () => {
     const [eve, joe, zoe] = ['eve@partner.example', 'joe@partner.example', 'zoe@partner.example'];
     trusted.issue('eve', eve);
     trusted.issue('joe', joe);
@@ -139,7 +140,7 @@ describe('the answer to a signed mail', () => {
     await comesIn(trusted, { by: 'eve', from: eve, subject: 'altered' }, altered);
     await comesIn(trusted, { by: 'joe', from: eve, subject: 'of-another' });
     await comesIn(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
-    // A good one behind them: once it is kept, theirs would have been, too.
+    // Send a valid one last: once it is stored, the others would have been stored too.
     const last = 'last@partner.example';
     trusted.issue('last', last);
     await comesIn(trusted, { by: 'last', from: last, subject: 'good' });
@@ -159,10 +160,10 @@ async function imported(fileName: string, pem: Buffer): Promise<string> {
   return report.entries[0].id ?? '';
 }
 
-describe('another certificate of a partner who has one in use', () => {
+describe('a second certificate for an external user who already has one', () => {
   const ben = 'ben@partner.example';
 
-  it('is kept, told, and used only when an operator says so', async () => {
+  it('is stored and reported, but used only after an administrator approves it', async () => {
     trusted.issue('ben', ben);
     trusted.issue('ben-new', ben);
     await comesIn(trusted, { by: 'ben', from: ben, subject: 'old' });
@@ -171,7 +172,7 @@ describe('another certificate of a partner who has one in use', () => {
     const second = (await kept(ben, 2)).find(({ id }) => id !== first?.id);
     assert.match(trusted.decrypted('ben', (await answerTo(ben)).raw), /the answer/);
     assert.deepEqual(await undecided(), { count: 1, address: ben });
-    // The list tells which of the two is in use, and which one waits for a word.
+    // The list shows which of the two is in use and which awaits a decision.
     assert.deepEqual([first?.usable, second?.usable, second?.trust], [true, false, 'undecided']);
     await trust(second?.id);
     assert.ok((await rowsOf(ben)).find(({ id }) => id === second?.id)?.usable);
@@ -180,13 +181,13 @@ describe('another certificate of a partner who has one in use', () => {
   });
 });
 
-describe('the answer to a mail that is signed with OpenPGP', () => {
+describe('the reply to a message signed with OpenPGP', () => {
   const partners: GnupgPartner[] = [];
   after(() => {
     for (const partner of partners) partner.remove();
   });
 
-  /** As Thunderbird writes it: the key attached, or in the header. */
+  /** As Thunderbird writes it, with the key attached or in the header. */
   function signedMail(by: GnupgPartner, from: string, subject: string, key: 'attached' | 'header'): string {
     const armour = by.run(['--armor', '--export']).toString().replace(/\r?\n/g, '\r\n');
     const text = '--m\r\nContent-Type: text/plain\r\n\r\nsigned\r\n';
@@ -212,7 +213,7 @@ describe('the answer to a mail that is signed with OpenPGP', () => {
     ].join('\r\n');
   }
 
-  /** What GnuPG lists on the exported key, local certifications too. */
+  /** The signatures that GnuPG lists on the exported key, including local certifications. */
   async function signaturesOn(partner: GnupgPartner, id: string | undefined): Promise<string> {
     const request = { id, format: 'openpgp-binary' };
     const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', request);
@@ -221,7 +222,7 @@ describe('the answer to a mail that is signed with OpenPGP', () => {
   }
 
   for (const key of ['attached', 'header'] as const) {
-    it(`is encrypted with the key that came with it once an operator trusts it: ${key}`, async () => {
+    it(`is encrypted with the key that came with it once an administrator trusts it: ${key}`, async () => {
       const address = `${key}@pgp.example`;
       const partner = gnupgPartner(address);
       partners.push(partner);
@@ -239,7 +240,7 @@ describe('the answer to a mail that is signed with OpenPGP', () => {
     });
   }
 
-  it('takes no key that did not sign the mail, and none that names another address', async () => {
+  it('imports no key that did not sign the message or that names another address', async () => {
     const [eve, ida] = [gnupgPartner('eve@pgp.example'), gnupgPartner('ida@pgp.example')];
     partners.push(eve, ida);
     const altered = signedMail(eve, 'eve@pgp.example', 'altered-pgp', 'header').replace(
@@ -255,7 +256,7 @@ describe('the answer to a mail that is signed with OpenPGP', () => {
     ] as const)
       await submit(gateway.outsidePort, { from, to: [alice], mail });
     for (const subject of ['altered-pgp', 'another-pgp', 'good-pgp'])
-      await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)); // Bad news stands in front.
+      await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)); // A warning tag may precede the subject.
     await kept('ida@pgp.example');
     assert.deepEqual(await rowsOf('eve@pgp.example'), []);
     assert.deepEqual(await rowsOf('joe@pgp.example'), []);
@@ -265,7 +266,7 @@ describe('the answer to a mail that is signed with OpenPGP', () => {
 describe('an address that no certificate names', () => {
   const bob = 'bob@partner.example';
 
-  it('is reached by the one without its tag, as long as the domain has tags', async () => {
+  it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
     assert.match(trusted.decrypted('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
     const tags = (mark: string) =>
       gateway.admin.change('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
@@ -278,7 +279,7 @@ describe('an address that no certificate names', () => {
     await tags('+');
   });
 
-  it('but an OpenPGP key is written to with that key, not with the certificate of the one without its tag', async () => {
+  it('uses its own OpenPGP key in preference to the certificate of the untagged address', async () => {
     const address = 'bob+keys@partner.example';
     const partner = gnupgPartner(address);
     try {
@@ -290,7 +291,7 @@ describe('an address that no certificate names', () => {
     }
   });
 
-  it('is reached by a certificate that an operator assigned to it, or to its whole domain', async () => {
+  it('uses a certificate that an administrator assigned to it or to its whole domain', async () => {
     trusted.issue('company', null);
     const id = await imported('company.pem', trusted.run(['x509', '-in', 'company.pem']));
     for (const [to, address] of [
@@ -302,7 +303,7 @@ describe('an address that no certificate names', () => {
     }
     const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
     assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
-    // Somebody there with a certificate of his own that an operator trusts is not written to with the company's.
+    // A recipient with a trusted certificate of their own does not get the company's.
     trusted.issue('joan', 'joan@company.example');
     await imported('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
     assert.match(trusted.decrypted('joan', (await answerTo('joan@company.example')).raw), /the answer/);
@@ -312,7 +313,7 @@ describe('an address that no certificate names', () => {
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <gone@example.org>'));
   });
 
-  it('of ours is opened with the keys of the person', async () => {
+  it("is decrypted with the user's keys if it is internal", async () => {
     const { rows } = await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: alice });
     const exported = await gateway.admin.query<{ base64: string }>('certificates.export', {
       id: rows.find(

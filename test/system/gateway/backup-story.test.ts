@@ -1,7 +1,9 @@
 /**
- * A gateway with waiting mail is backed up while it runs, is lost, and comes back from the backup by one command.
+ * A running gateway with queued mail is backed up, lost, and restored with one command.
  *
- * The backup goes to a real S3 server where there is one, else to a folder. Debian's `age` makes the key and opens the file.
+ * The backup goes to a real S3 server if one is available, otherwise to a folder. Debian's `age` generates the key and
+ * decrypts the file.
+ *
  * @story
  */
 
@@ -47,7 +49,7 @@ let stage: ThreatStage;
 let gateway: Gateway;
 let s3: S3Server | null = null;
 let downPort: number;
-/** The place as the commands take it, and where its files lie. */
+/** The destination as command arguments, and the folder that holds its files. */
 let place: string[];
 let files: string;
 let newest: string;
@@ -133,7 +135,7 @@ after(async () => {
 });
 
 describe('a running gateway', () => {
-  it('makes its first backup as soon as there is a plan, and tests it', async () => {
+  it('makes and verifies its first backup as soon as there is a plan', async () => {
     const key = execFileSync('age-keygen', ['-y', keyFile], { encoding: 'utf8' }).trim();
     const set = await cli('backup', 'set', '--keys', key, '--to', ...place, '--reason', 'first plan');
     assert.equal(set.code, 0, set.text);
@@ -150,7 +152,7 @@ describe('a running gateway', () => {
     assert.ok(metrics.includes(`\nsealgate_backup_last_success_timestamp_seconds ${seconds}\n`));
   });
 
-  it('removes its own old backups after a good new one, but not the last three', async () => {
+  it('removes its old backups after a successful new one, but keeps the last three', async () => {
     const { node } = readBackupName((await state()).runs[0]?.name ?? '')!;
     const old = [40, 50].map((days) => backupName(node, Date.now() - days * DAY_MS));
     const other = backupName('gateway-2-00000000', 0);
@@ -164,7 +166,7 @@ describe('a running gateway', () => {
     newest = join(files, names[0] ?? '');
   });
 
-  it('has written a file that age and tar open', () => {
+  it('writes a file that age and tar can open', () => {
     const input = execFileSync('age', ['--decrypt', '-i', keyFile, newest], { maxBuffer: 1 << 26 });
     const names = execFileSync('tar', ['-tz'], { input, encoding: 'utf8' }).trim().split('\n');
     for (const name of [
@@ -181,7 +183,7 @@ describe('a running gateway', () => {
     assert.equal(names.at(-1), 'manifest.json');
   });
 
-  it('raises an alarm when a backup fails', async () => {
+  it('raises an alert when a backup fails', async () => {
     const away = join(folder, 'away');
     mkdirSync(away);
     const { plan } = await state();
@@ -194,7 +196,7 @@ describe('a running gateway', () => {
     assert.match(JSON.stringify((await state()).failed?.end), /Create the folder, or mount it/);
   });
 
-  it('gives a support bundle without secrets and without people', async () => {
+  it('creates a support bundle without secrets or personal data', async () => {
     const out = join(folder, 'support.zip');
     assert.equal((await cli('support-bundle', '--out', out)).code, 0);
     const unzip =
@@ -224,7 +226,7 @@ describe('a running gateway', () => {
 });
 
 describe('a restore', () => {
-  it('is refused while the gateway runs, and into a folder that is not empty', async () => {
+  it('is refused while the gateway runs, or if the folder is not empty', async () => {
     assert.match(
       (await cli('restore', newest, '--key', keyFile)).text,
       /Sealgate is running on the data folder/,
@@ -233,7 +235,7 @@ describe('a restore', () => {
     assert.deepEqual([code, /is not empty/.test(text)], [1, true]);
   });
 
-  it('brings back settings, keys, traces and waiting mail, but no mail that had left', async (t) => {
+  it('restores settings, keys, traces and queued mail, but no mail that was already delivered', async (t) => {
     const { signer } = await state();
     await gateway.stop();
     for (const lost of [gateway.layout.root, gateway.settingsFile, statusKeyFile])
@@ -279,7 +281,7 @@ describe('a restore', () => {
     assert.match((await cli('trace', '--search', bob)).text, /bob@partner\.example/);
   });
 
-  it('stands in the log, and the plan goes on', async () => {
+  it('is recorded in the log, and the backup plan continues', async () => {
     await soon(async () => (await state()).runs.some(({ end }) => end?.outcome === 'restored'));
     assert.deepEqual(
       (await alarms()).filter((code) => code.startsWith('backup')),

@@ -1,5 +1,6 @@
 /**
- * Bad input through the running gateway: each a clear error to the right person, nothing lost, the process alive.
+ * Bad input to a running gateway. Each case must give the right person a clear error, lose nothing and crash nothing.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -40,7 +41,7 @@ function importFile(fileName: string, file: Buffer, password = ''): Promise<Impo
 const run = (...args: string[]): Buffer => stage.partner.run(args);
 const read = (name: string): Buffer => readFileSync(join(stage.partner.folder, name));
 
-/** A self-signed certificate `<name>.pem`; of 0 days it ends in this second. */
+/** Creates a self-signed certificate `<name>.pem`. With 0 days, it expires immediately. */
 function certificate(name: string, extension: string, days: number): void {
   const usage = 'basicConstraints=critical,CA:FALSE\nkeyUsage=critical,digitalSignature,keyEncipherment';
   stage.partner.file(`${name}.ext`, `${usage}\n${extension}\n`);
@@ -67,8 +68,8 @@ function bobsFile(): Buffer {
   return run('pkcs12', '-export', ...given);
 }
 
-describe('an operator who imports', () => {
-  it('an unreadable PKCS#12 file is told that it cannot be read', async () => {
+describe('an import', () => {
+  it('reports an unreadable PKCS#12 file', async () => {
     await assert.rejects(
       importFile('broken.p12', Buffer.concat([Buffer.from('3082', 'hex'), randomBytes(900)]), 'x'),
     );
@@ -77,19 +78,19 @@ describe('an operator who imports', () => {
     await assert.rejects(importFile('empty.p12', Buffer.from('0'), ''));
   });
 
-  it('with a wrong password is told so, and with none that one is needed', async () => {
+  it('reports a wrong password, and a missing one', async () => {
     const whole = bobsFile();
     await assert.rejects(importFile('bob.p12', whole, 'wrong-one'), /password/i);
     await assert.rejects(importFile('bob.p12', whole), /password/i);
   });
 
-  it('a certificate without address is told that no mail will use it', async () => {
+  it('warns that a certificate without an address will not be used', async () => {
     certificate('noaddress', 'extendedKeyUsage=emailProtection', 30);
     const report = await importFile('noaddress.pem', read('noaddress.pem'));
     assert.match(report.entries[0]?.note ?? '', /address/i, JSON.stringify(report));
   });
 
-  it('an expired certificate is told so, and no mail uses it', async () => {
+  it('reports an expired certificate and never uses it', async () => {
     const address = 'late@partner.example';
     certificate('expired', `subjectAltName=email:${address}`, 0);
     const end = new X509Certificate(read('expired.pem')).validToDate.getTime();
@@ -108,7 +109,7 @@ describe('an operator who imports', () => {
     assert.ok(!stage.gateway.delivered.some((m) => m.recipients.includes(address)));
   });
 
-  it('one that nobody has checked is shown by import-many, and imported only after a yes at the terminal', () => {
+  it('lists an unverified certificate in import-many, and imports it only after confirmation at the terminal', () => {
     certificate('stranger', 'subjectAltName=email:stranger@partner.example', 30);
     const fingerprint = new X509Certificate(read('stranger.pem')).fingerprint256
       .replaceAll(':', '')
@@ -134,13 +135,13 @@ describe('an operator who imports', () => {
     assert.equal(script.stdout, '1 files: 0 imported, 1 already known, 0 refused\n');
   });
 
-  it('text that is nothing at all is told that nothing was found', async () => {
+  it('reports that nothing was found in arbitrary text', async () => {
     await assert.rejects(importFile('notes.txt', Buffer.from('Dear operator, here is nothing.')));
   });
 });
 
-describe('a mail that cannot be read', () => {
-  it('truncated CMS arrives as it came, and the status says that it was not opened', async () => {
+describe('an unreadable message', () => {
+  it('truncated CMS is delivered unchanged, and the status says that it was not decrypted', async () => {
     const whole = stage.encrypted(PART);
     for (const octets of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
       const mail = await stage.incoming({
@@ -158,7 +159,7 @@ describe('a mail that cannot be read', () => {
     assert.match(mail.text, /hello/);
   });
 
-  it('an unknown algorithm is told, for encryption and for signatures', async () => {
+  it('an unknown algorithm is reported, for encryption and for signatures', async () => {
     const rename = (der: Buffer, from: string, to: string): Buffer => {
       const at = der.indexOf(Buffer.from(from, 'hex'));
       assert.ok(at > 0);
@@ -177,7 +178,7 @@ describe('a mail that cannot be read', () => {
     assert.match(unsure.text, /hello/);
   });
 
-  it('malformed MIME is delivered as it came or held, never lost', async () => {
+  it('malformed MIME is delivered unchanged or quarantined, never lost', async () => {
     const broken = {
       'no-boundary': 'Content-Type: multipart/mixed\r\n\r\n--x\r\n\r\nhello\r\n',
       unclosed:
@@ -202,7 +203,7 @@ describe('a mail that cannot be read', () => {
   });
 });
 
-describe('a wrong configuration', () => {
+describe('an invalid configuration', () => {
   const main = (config: string): { status: number | null; text: string } => {
     const file = join(stage.gateway.folder, 'wrong.yaml');
     writeFileSync(file, config);
@@ -213,7 +214,7 @@ describe('a wrong configuration', () => {
     return { status: end.status, text: end.stderr };
   };
 
-  it('names file and line, and nothing starts', () => {
+  it('is reported with its file and line, and nothing starts', () => {
     const unknown = main('node: test-gateway\nreceive:\n  listenerz: []\n');
     assert.equal(unknown.status, 2);
     assert.match(unknown.text, /wrong\.yaml:3: .*unknown key 'listenerz'/);
@@ -226,8 +227,8 @@ describe('a wrong configuration', () => {
   });
 });
 
-describe('a mail that no rule is for', () => {
-  it('goes back to its sender, who is told without detail', async () => {
+describe('a message that no rule matches', () => {
+  it('is bounced without details', async () => {
     const { admin } = stage.gateway;
     const version = async (): Promise<number> =>
       (await admin.query<{ version: number }>('policy.state')).version;

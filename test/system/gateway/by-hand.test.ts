@@ -1,6 +1,7 @@
 /**
- * What operators do by hand with waiting mails: by the ids that they see, recorded with who and why, shown in the trace;
- * and a mail that a rule holds is let past that rule, not past the others.
+ * Manual actions on waiting messages: they take the IDs that administrators see, are recorded with the actor and
+ * reason, and appear in the trace. Releasing a quarantined message skips only the rule that quarantined it.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -44,7 +45,7 @@ const BOOK: RuleSet = {
 };
 
 before(async () => {
-  const port = await freePort(); // Nobody listens there.
+  const port = await freePort(); // Nothing listens on this port.
   gateway = await runGateway({
     send: { routes: [{ domain: 'down.example', host: '127.0.0.1', port, tls: 'none' }] },
   });
@@ -102,13 +103,13 @@ const becomes = (id: string, state: string): Promise<void> =>
 const events = async (search: string): Promise<readonly AuditRow[]> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { search })).rows;
 
-describe('a mail that waits in the queue', () => {
-  it('is stopped, sent on and deleted by the id of its trace; who and why is shown and recorded', async () => {
+describe('a queued message', () => {
+  it('is held, resumed and deleted by its trace ID, and the actor and reason are shown and recorded', async () => {
     await send('carol@down.example');
     const { spoolId, queueId } = await queued('carol@down.example');
     await done('queue', 'stop', spoolId, '--reason', 'wrong price');
     await becomes(spoolId, 'held');
-    // As much of it as tells it from the others.
+    // A prefix that is long enough to be unique.
     await done('queue', 'retry', spoolId.slice(0, -6), '--reason', 'price was right');
     await becomes(spoolId, 'sending');
     await done('queue', 'stop', spoolId, '--reason', 'wrong price');
@@ -130,7 +131,7 @@ describe('a mail that waits in the queue', () => {
     assert.equal(gateway.delivered.length, 0);
   });
 
-  it('is refused with the candidates when an id fits several, and untouched', async () => {
+  it('is left alone if the ID is ambiguous, and the candidates are listed', async () => {
     await send('two@down.example');
     const [one, two] = [await queued('two@down.example'), await queued('copy@down.example')];
     assert.equal(one.spoolId, two.spoolId);
@@ -138,7 +139,7 @@ describe('a mail that waits in the queue', () => {
     assert.equal(end.code, 1);
     for (const text of [one.queueId, two.queueId, 'copy@down.example'])
       assert.ok(end.err.includes(text), end.err);
-    // What all mails of this gateway have in common names none of them, were there only one.
+    // The prefix that all of this gateway's IDs share never selects a message, even if there is only one.
     await done('queue', 'delete', two.queueId, '--reason', 'test');
     await until(
       async () => (await gateway.admin.query<QueueRow[]>('queue.list')).length === 1,
@@ -151,8 +152,8 @@ describe('a mail that waits in the queue', () => {
   });
 });
 
-describe('a mail that a rule holds', () => {
-  it('is deleted by the id of its trace, which says so', async () => {
+describe('a message quarantined by a rule', () => {
+  it('is deleted by its trace ID, and the trace records that', async () => {
     await send('held@partner.example');
     const { spoolId } = await held('held@partner.example');
     await done('queue', 'drop', spoolId, '--reason', 'not for him');
@@ -161,7 +162,7 @@ describe('a mail that a rule holds', () => {
     assert.equal((await events('HeldMailDropped'))[0]?.reason, 'not for him');
   });
 
-  it('is let past that rule alone: the next ones are asked, and hold it or encrypt it', async () => {
+  it('is released past that rule only, so later rules still quarantine or encrypt it', async () => {
     const to = 'heldtwice@partner.example';
     await send(to);
     const { spoolId, rule } = await held(to, 'held by rule');
@@ -210,7 +211,7 @@ describe('a mail that a rule holds', () => {
     assert.match(end.err, /not quarantined by a rule/);
   });
 
-  it('stays when no other rule says how it leaves', async () => {
+  it('stays quarantined if no other rule says how to deliver it', async () => {
     await send('heldlast@partner.example');
     const { spoolId } = await held('heldlast@partner.example');
     assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule', '--reason', 'yes')).code, 1);

@@ -1,6 +1,7 @@
 /**
- * What partners' mail brings beside its text, with OpenSSL and GnuPG as the partners: key files, which are taken out of the mail
- * by setting, and authorities that nobody has decided on.
+ * Key material that arrives with external mail, from OpenSSL and GnuPG: attached key files, which can be removed from
+ * the message, and CAs that await a trust decision.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -80,8 +81,8 @@ const withFiles = (...files: readonly string[]): Promise<CapturedMail> =>
 const reportOf = ({ text }: CapturedMail): string =>
   (/^X-Sealgate-Report: ([\s\S]*?)\r\n(?! )/m.exec(text)?.[1] ?? '').replace(/\r\n /g, ' ');
 
-describe('a key file that a partner attaches', () => {
-  it('stays in the mail unless the rule book says otherwise', async () => {
+describe('a key file attached by an external sender', () => {
+  it('stays in the message unless the rule set says otherwise', async () => {
     const mail = await withFiles(
       attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'issuing')),
     );
@@ -89,7 +90,7 @@ describe('a key file that a partner attaches', () => {
     assert.equal(reportOf(mail), '');
   });
 
-  it('is taken out when the gateway keeps it, and the status says which', async () => {
+  it('is removed once the gateway has stored it, and the status names it', async () => {
     await detach(true);
     const mail = await withFiles(
       attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'paul')),
@@ -103,7 +104,7 @@ describe('a key file that a partner attaches', () => {
     assert.match(mail.text, /status=not-protected;[\s\S]*taken-out=paul\.cer/);
   });
 
-  it('stays when nobody keeps it: of an authority that is not trusted, or with something else in the file', async () => {
+  it('stays if it is not stored because its CA is untrusted or the file has other content', async () => {
     const both = Buffer.concat([
       certificateOf(trusted, 'paul'),
       trusted.run(['rsa', '-in', 'paul.key', '-outform', 'DER']),
@@ -116,7 +117,7 @@ describe('a key file that a partner attaches', () => {
     assert.equal(reportOf(mail), '');
   });
 
-  it('stays under a signature that the reader can check himself', async () => {
+  it('stays if it is under a signature that the reader can verify', async () => {
     const file = attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'paul'));
     const content = `Content-Type: multipart/mixed; boundary=x\r\n\r\n${TEXT}${file}--x--\r\n`;
     const args = ['cms', '-sign', '-signer', 'paul.pem', '-inkey', 'paul.key', '-certfile', 'issuing.pem'];
@@ -131,7 +132,7 @@ describe('a key file that a partner attaches', () => {
   });
 });
 
-describe('an authority that came with signed mail', () => {
+describe('a CA that arrived with signed mail', () => {
   const undecided = (): Promise<readonly UndecidedAuthority[]> =>
     gateway.admin.query('authorities.undecided');
 
@@ -141,7 +142,7 @@ describe('an authority that came with signed mail', () => {
     return reportOf(await gateway.arrival(alice, ({ text }) => text.includes(` ${subject}\r\n`)));
   }
 
-  /** What the operator sees of it once so many mails have come. */
+  /** What the administrator sees of the CA once this many messages have arrived. */
   async function seen(name: string, mails: number): Promise<UndecidedAuthority> {
     let found: UndecidedAuthority[] = [];
     await until(
@@ -156,7 +157,7 @@ describe('an authority that came with signed mail', () => {
     return found[0] as UndecidedAuthority;
   }
 
-  it('is offered to the operator once, and counts only when it is trusted', async () => {
+  it('is offered to the administrator once, and takes effect only when trusted', async () => {
     assert.match(await signed(unknown, 'of-unknown-1'), /NOT valid: the signer is not trusted here/);
     await signed(unknown, 'of-unknown-2');
     const { id, addresses } = await seen('CN=Issuing, O=Unknown', 2);
@@ -166,7 +167,7 @@ describe('an authority that came with signed mail', () => {
     assert.match(await signed(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
   });
 
-  it('is not offered again when it is refused, and vouches for nobody under a root that is trusted', async () => {
+  it('is not offered again once rejected, and vouches for nobody even under a trusted root', async () => {
     const other = opensslAuthority('Other');
     try {
       other.issue('paul', paul);

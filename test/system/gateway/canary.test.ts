@@ -1,6 +1,7 @@
 /**
- * Nothing secret lies in the data folder or in what the processes write: canaries in mails, passwords, passphrases and
- * keys go through the running gateway by every way, and are looked for afterwards.
+ * No secrets end up in the data folder or in process output. Canaries in messages, passwords, passphrases and keys are
+ * sent through every path of a running gateway, and searched for afterwards.
+ *
  * @story
  */
 
@@ -26,16 +27,16 @@ const emil = 'emil@example.org';
 const queued = 'frida@down.example';
 const PUBLIC = 'https://portal.example.org';
 const QUEUED_MS = 20_000;
-const LARGE_OCTETS = 3 * 1024 * 1024; // More than is kept in memory: it goes by a file.
+const LARGE_OCTETS = 3 * 1024 * 1024; // Larger than the in-memory limit, so that the message goes through a file.
 
 let stage: ThreatStage;
 let portalUrl: string;
 let gnupg: GnupgPartner;
 let openssl: OpensslPartner;
-/** Name → octets that must be nowhere. */
+/** The bytes that must not appear anywhere, by name. */
 const canaries = new Map<string, Buffer>();
 
-/** A word that is found nowhere by chance. */
+/** A word that cannot occur by chance. */
 function planted(name: string): string {
   const word = `canary-${name}-${randomBytes(12).toString('hex')}`;
   canaries.set(name, Buffer.from(word));
@@ -62,7 +63,7 @@ async function importFile(fileName: string, file: Buffer, password: string): Pro
   return stage.gateway.admin.change('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
-/** The secret numbers of an RSA key, as they stand in any encoding of it. */
+/** Registers the secret numbers of an RSA key, which appear in any encoding of it. */
 function plantKey(name: string, pem: Buffer): void {
   const jwk = createPrivateKey(pem).export({ format: 'jwk' });
   for (const part of ['d', 'p', 'q'] as const) {
@@ -70,7 +71,7 @@ function plantKey(name: string, pem: Buffer): void {
   }
 }
 
-/** The octets themselves and what encodings make of them, whatever stands before. */
+/** The raw bytes and their encoded forms, at any alignment. */
 function forms(secret: Buffer): Buffer[] {
   const texts = [secret.toString('hex'), secret.toString('hex').toUpperCase()];
   for (const shift of [0, 1, 2]) {
@@ -81,7 +82,7 @@ function forms(secret: Buffer): Buffer[] {
   return [secret, ...texts.map((text) => Buffer.from(text))];
 }
 
-/** Names of canaries that are found, with where. */
+/** The names and locations of the canaries found. */
 function search(): string[] {
   const { root } = stage.gateway.layout;
   const places: [string, Buffer][] = readdirSync(root, { recursive: true, withFileTypes: true })
@@ -91,7 +92,7 @@ function search(): string[] {
       try {
         return [[path.slice(root.length), readFileSync(path)]];
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []; // Gone while this looked.
+        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []; // The file was removed during the search.
         throw error;
       }
     });
@@ -109,8 +110,8 @@ function search(): string[] {
 
 const text = (word: string): string => `Content-Type: text/plain\r\n\r\n${word}\r\n`;
 
-describe('secrets that go through the gateway', () => {
-  it('the search itself finds what is there, in every encoding', () => {
+describe('secrets that pass through the gateway', () => {
+  it('the search itself finds a planted secret in every encoding', () => {
     const secret = randomBytes(40);
     for (const prefix of ['', 'x', 'xy', 'xyz']) {
       const content = Buffer.from(
@@ -120,7 +121,7 @@ describe('secrets that go through the gateway', () => {
     }
   });
 
-  it('mails: delivered, opened, encrypted, large, held, waiting for the next hop', async () => {
+  it('messages: delivered, decrypted, encrypted, large, quarantined, and queued for the next hop', async () => {
     const fields = `From: ${bob}\r\nSubject: ${planted('subject')}\r\nX-Note: ${planted('field')}\r\n`;
     await stage.incoming({ id: 'canary-passed', fields, entity: text(planted('passed-on')) });
     const opened = await stage.incoming({
@@ -232,7 +233,7 @@ describe('secrets that go through the gateway', () => {
     assert.deepEqual(search(), []);
   });
 
-  it('PDF mail: made and chosen passwords, a code, and an answer given in the portal', async () => {
+  it('PDF mail: generated and chosen passwords, a code, and a portal reply', async () => {
     const { gateway } = stage;
     const pdf = pdfStage(gateway);
     await pdf.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
@@ -279,14 +280,14 @@ describe('secrets that go through the gateway', () => {
     assert.deepEqual(search(), []);
   });
 
-  it('the first password of the operator is printed once and stored nowhere', () => {
+  it('the initial administrator password is printed once and stored nowhere', () => {
     const printed = /password (\S+) \(shown only now\)/.exec(stage.gateway.output())?.[1];
     assert.ok(printed);
     canaries.set('first-password', Buffer.from(printed));
     assert.deepEqual(search(), ['first-password in output']);
   });
 
-  it('nor is anything found after a clean end', async () => {
+  it('nothing is found after a clean shutdown either', async () => {
     await stage.gateway.stop();
     canaries.delete('first-password');
     assert.deepEqual(search(), []);

@@ -1,6 +1,7 @@
 /**
- * The tests with real mails by which an operator connects a mail server in the cloud: what the gateway finds in its trace and says. The
- * cloud is a server of the tests' own (test/system/gateway/cloud/exchange-online.ts).
+ * The test messages with which an administrator verifies a cloud mail server, and what the gateway reports from their
+ * traces. The cloud is simulated (test/system/gateway/cloud/exchange-online.ts).
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -36,7 +37,7 @@ const everyMail = (act: 'nothing' | 'backToSender'): Promise<void> =>
     { name: 'all', when: { always: true }, passes: [{ actions: [{ do: act }] }] },
   ]);
 
-/** As an operator who looks again until it says so. */
+/** Repeats the command until its output matches. */
 async function says(expected: RegExp, ...words: string[]): Promise<CliEnd> {
   let end: CliEnd | null = null;
   await until(
@@ -50,8 +51,8 @@ async function says(expected: RegExp, ...words: string[]): Promise<CliEnd> {
   return end!;
 }
 
-describe('a mail from the cloud', () => {
-  it('has not come, also when another customer or a server of the cellar has sent one', async () => {
+describe('a test message from the cloud', () => {
+  it('is reported as missing, even if another tenant or an on-premises server has sent one', async () => {
     const mail = mailOf(ALICE, BOB, 'cellar');
     await submit(stage.gateway.insidePort, { from: ALICE, to: [BOB], mail });
     await says(/alice@contoso/, 'trace', '--from', ALICE);
@@ -61,13 +62,13 @@ describe('a mail from the cloud', () => {
     assert.match(none.out, /No such message has arrived/);
   });
 
-  it('was returned by a rule: the way works all the same', async () => {
+  it('counts as a working route even if a rule bounced it', async () => {
     await everyMail('backToSender');
     await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'returned'));
     await says(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 
-  it('went through, which is a step done', async () => {
+  it('completes the step when it is delivered', async () => {
     await everyMail('nothing');
     await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'first'));
     const found = await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
@@ -76,19 +77,19 @@ describe('a mail from the cloud', () => {
   });
 });
 
-describe('a report without a sender', () => {
-  it('is refused without the certificate, with what that means', async () => {
+describe('a test bounce with a null sender', () => {
+  it('is rejected without the certificate, with an explanation', async () => {
     const refused = await sealgate('cloud', 'bounce', 'contoso', 'out', BOB);
     assert.equal(refused.code, 1);
     assert.match(refused.out, /5\.7\.64[\s\S]*does not recognise the gateway/);
   });
 
-  it('goes through with it, and then mail may be given back', async () => {
+  it('is accepted with the certificate, after which returning mail can be enabled', async () => {
     const { key, cert } = stage.world.issue([CONTOSO.gatewayName]);
     const file = join(stage.gateway.folder, 'contoso.pem');
     writeFileSync(file, key + cert);
     await good(sealgate('cloud', 'certificate', 'contoso', file));
-    // The process that sends learns of the certificate in a moment.
+    // The `send` process picks up the certificate a moment later.
     await says(/The cloud service accepted it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
     assert.match(
       await good(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)),
@@ -105,15 +106,15 @@ describe('a report without a sender', () => {
   });
 });
 
-describe('the whole way', () => {
-  it('leads a mail from outside into the mailbox', async () => {
+describe('the complete route', () => {
+  it('delivers an external message to the mailbox', async () => {
     const mail = mailOf(BOB, ALICE, 'inward');
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail });
     await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'in', ALICE);
     assert.deepEqual(givenBack('inward')?.recipients, [ALICE]);
   });
 
-  it('shows a circle: the rules in the cloud do not see the secret word', async () => {
+  it('reports a loop if the cloud rules do not recognise the secret token', async () => {
     await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'circle'));
     await until(
       () => givenBack('circle') !== undefined,

@@ -1,6 +1,7 @@
 /**
- * An operator connects a mail server in the cloud by the command line of a running gateway: what the gateway says to do next, and the
- * script that it writes, run in a tenant of the test's own (test/unit/domain/mail/cloud-setup/).
+ * Connecting a cloud mail server from the command line of a running gateway: the next steps that it suggests, and its
+ * script, which runs against a simulated tenant (test/unit/domain/mail/cloud-setup/).
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -52,7 +53,7 @@ async function script(what: 'connect' | 'undo'): Promise<string> {
 describe('Exchange Online', () => {
   let tenant: Tenant;
 
-  it('is added with the places where Microsoft takes mail for the domain', async () => {
+  it("is added with Microsoft's default hosts for the domain", async () => {
     const added = await good(
       sealgate(
         'cloud',
@@ -98,13 +99,13 @@ describe('Exchange Online', () => {
     assert.equal(back?.TlsSenderCertificateName, NAME);
   });
 
-  it('is not given mail back before the tests have passed', async () => {
+  it('gets no mail returned to it before the tests have passed', async () => {
     const refused = await sealgate('cloud', 'return', 'office', 'on', ...WHY);
     assert.equal(refused.code, 1);
     assert.match(refused.err, /A test bounce must be delivered first/);
   });
 
-  it('follows a new secret word when the script runs again, while the old one still counts', async () => {
+  it('picks up a new secret token when the script runs again, while the old one stays valid', async () => {
     const wordThere = (): unknown =>
       tenant.rules.find(({ Name }) => Name === 'Sealgate office: out')?.ExceptIfHeaderContainsWords;
     const before = wordThere();
@@ -116,7 +117,7 @@ describe('Exchange Online', () => {
     await good(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...WHY));
   });
 
-  it('is disconnected without a trace', async () => {
+  it('is disconnected without leaving anything behind', async () => {
     const ran = runPowerShell(await script('undo'), { switches: ['Finish'], call: tenant.call });
     assert.equal(ran.error, null);
     assert.deepEqual([tenant.outbound, tenant.inbound, tenant.rules, tenant.sealers], [[], [], [], []]);
@@ -126,7 +127,7 @@ describe('Exchange Online', () => {
 });
 
 describe('Google Workspace', () => {
-  it('gets the settings to enter, with a secret word of its own', async () => {
+  it('gets the settings to enter, with its own secret token', async () => {
     await good(sealgate('cloud', 'add', 'school', 'google', '--domains', 'school.example', '--mx', 'cloud'));
     const steps = await good(sealgate('cloud', 'steps', 'school'));
     assert.equal(steps.match(/Account types to affect: Users, Groups and Unrecognized/g)?.length, 2);
@@ -138,7 +139,7 @@ describe('Google Workspace', () => {
     assert.match(refused.err, /not Exchange Online/);
   });
 
-  it('needs the password of its account again when that is to go to another server', async () => {
+  it('needs its account password again if that would be sent to a different server', async () => {
     const password = inFolder('password');
     execFileSync('sh', ['-c', 'printf secret > password'], { cwd: gateway.folder });
     const user = ['--user', 'relay@school.example', '--password-file', password];

@@ -1,6 +1,7 @@
 /**
- * Mail servers in clouds beside a running gateway: only the proven customer is inside, mail goes back to the right tenant, and
- * what comes round again goes on as it is. Both clouds are servers of the test's own (test/system/gateway/cloud/).
+ * Cloud mail servers with a running gateway: only a proven tenant is internal, mail returns to the right tenant, and a
+ * message that comes back is not processed again. Both clouds are simulated (test/system/gateway/cloud/).
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -59,7 +60,7 @@ async function returned(subject: string): Promise<ReturnedMail> {
   return found() as ReturnedMail;
 }
 
-/** `send` learns within a second that the way is open; until then mail goes to the world by itself. */
+/** `send` learns within a second that returning is enabled; until then it delivers mail directly. */
 async function opened(tenant: Tenant): Promise<void> {
   const isOpen = async (): Promise<boolean> => {
     const subject = `try ${++count}.`;
@@ -79,7 +80,7 @@ const words = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', 
   stage.gateway.admin.change('cloud.words', { name });
 
 describe('Exchange Online', () => {
-  it('counts as inside for the tenant that is known', async () => {
+  it('is internal for a known tenant', async () => {
     await fromTenant(CONTOSO, 'first');
     const mail = await arrived('first');
     assert.doesNotMatch(mail.text, /from outside/);
@@ -90,7 +91,7 @@ describe('Exchange Online', () => {
     );
   });
 
-  it('stays outside for another tenant, whatever it writes', async () => {
+  it('is external for another tenant, whatever fields it adds', async () => {
     const forged = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\n`;
     await assert.rejects(fromTenant(STRANGER, 'stranger'), /5\.7\.1/);
     await assert.rejects(
@@ -99,7 +100,7 @@ describe('Exchange Online', () => {
     );
   });
 
-  it('is nobody who only writes its fields', async () => {
+  it('cannot be impersonated with its header fields alone', async () => {
     const mail = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\nX-MS-Exchange-CrossTenant-AuthAs: Internal\r\n${mailOf(ALICE, BOB, 'faked')}`;
     const from = { from: ALICE, to: [BOB], mail };
     const { outsidePort } = stage.gateway;
@@ -119,18 +120,18 @@ describe('Exchange Online', () => {
     talk.close();
   });
 
-  it('passes on what strangers wrote, which is never taken for a mail of ours', async () => {
+  it('can relay external mail, which is never treated as internal', async () => {
     await fromTenant(CONTOSO, 'redirected', { authAs: 'Anonymous' });
     const mail = await arrived('redirected');
     assert.match(mail.text, /\(from outside\)/);
   });
 });
 
-describe('the way back', () => {
+describe('the return route', () => {
   const bounce = (name: string, test: string, address: string): Promise<BounceAnswer> =>
     stage.gateway.admin.change('cloud.sendBounce', { name, test, address });
 
-  it('is refused until a mail without a sender has gone through', async () => {
+  it('cannot be enabled until a message with a null sender has been accepted', async () => {
     const { admin } = stage.gateway;
     const on = (name: string) => admin.change('cloud.switchReturn', { name, on: true, ...WHY });
     await assert.rejects(on('contoso'), /First set the certificate that the gateway presents/);
@@ -149,7 +150,7 @@ describe('the way back', () => {
     }
   });
 
-  it('leads each tenant’s mail to the world with its own certificate and secret word', async () => {
+  it('relays each tenant’s outgoing mail with its own certificate and secret token', async () => {
     for (const [name, tenant] of [
       ['contoso', CONTOSO],
       ['fabrikam', FABRIKAM],
@@ -163,14 +164,14 @@ describe('the way back', () => {
     }
   });
 
-  it('leads mail from outside into the mailbox', async () => {
+  it('delivers incoming mail to the mailbox', async () => {
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail: mailOf(BOB, ALICE, 'to alice') });
     const mail = await returned('to alice');
     assert.deepEqual([mail.tenant, mail.recipients], [CONTOSO, [ALICE]]);
     assert.match(mail.text, new RegExp(`^X-Sealgate-Incoming: ${(await words('contoso')).incoming}\r\n`));
   });
 
-  it('writes both words while one is changed', async () => {
+  it('adds both tokens during a rotation', async () => {
     const { admin, outsidePort } = stage.gateway;
     const { incoming: old } = await words('contoso');
     await admin.change('cloud.changeWord', { name: 'contoso', use: 'incoming', ...WHY });
@@ -184,7 +185,7 @@ describe('the way back', () => {
     await until(isWritten, SOON_MS, () => 'the new word is not written');
   });
 
-  it('passes on unchanged what comes round again, and ends a loop', async () => {
+  it('relays a message that comes back unchanged, and breaks a loop', async () => {
     await fromTenant(CONTOSO, 'round');
     let { text } = await returned('round');
     const again = async (): Promise<string> => {
@@ -206,7 +207,7 @@ describe('the way back', () => {
     }, /5\.4\.6/);
   });
 
-  it('keeps the empty sender of an automatic reply, and leaves it as it is', async () => {
+  it('keeps the null sender of an automatic reply, and leaves the reply unchanged', async () => {
     const mail = mailOf(ALICE, BOB, 'away', 'Auto-Submitted: auto-replied\r\n');
     await fromTenant(CONTOSO, 'away', { from: '', mail });
     const { sender, text } = await returned('away');
@@ -214,7 +215,7 @@ describe('the way back', () => {
     assert.ok(text.endsWith(mail.slice(mail.indexOf('From: '))));
   });
 
-  it('is never taken without TLS: the mail waits', async () => {
+  it('is never used without TLS, so the message stays queued', async () => {
     stage.exchange.withoutTls = true;
     await fromTenant(CONTOSO, 'secret');
     const waits = async (): Promise<boolean> =>
@@ -236,7 +237,7 @@ describe('Google Workspace', () => {
     return deliver(stage.gateway.outsidePort, { from, to: [BOB], mail }, null, '127.0.0.2');
   };
 
-  it('counts as inside by the secret word of the customer’s rule, which nobody else gets to see', async () => {
+  it('is internal with the secret token from the customer’s rule, which nobody else sees', async () => {
     const { proof } = await words('school');
     await send('of google', `X-Sealgate-From-Inside: ${proof}\r\n`);
     const mail = await arrived('of google');
@@ -244,7 +245,7 @@ describe('Google Workspace', () => {
     assert.doesNotMatch(mail.text, /from outside/);
   });
 
-  it('stays outside without it, with a wrong one, or with two', async () => {
+  it('is external without the token, with a wrong one, or with two', async () => {
     const { proof } = await words('school');
     const field = `X-Sealgate-From-Inside: ${proof}\r\n`;
     await assert.rejects(send('none', ''), /5\.7\.1/);

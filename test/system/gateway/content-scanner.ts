@@ -1,12 +1,12 @@
 /**
- * A content scanner between two gateways: reads each mail as a mail program does, refuses what holds the EICAR test text, and
- * passes the rest on octet by octet, below a Received field of its own.
+ * A content scanner between two gateways. It parses each message as a mail client would, rejects any that contains the
+ * EICAR test string, and relays the rest byte for byte with its own Received field.
  */
 import { SMTPServer } from 'smtp-server';
 import { submit } from '../../support/gateway/submit.ts';
 import { readByPython } from '../../support/mail-reader.ts';
 
-/** https://www.eicar.org: in pieces, so that no scanner takes this file for a virus. */
+/** https://www.eicar.org. Split up so that no scanner flags this file as a virus. */
 export const EICAR = [
   'X5O!P%@AP[4\\PZX54(P^)7CC)7}$',
   'EICAR-STANDARD-',
@@ -16,13 +16,13 @@ export const EICAR = [
 
 export interface ContentScanner {
   readonly port: number;
-  /** What it could read, texts and files, of each mail that came. */
+  /** The texts and files that it could read in each message. */
   readonly seen: readonly string[];
   readonly refused: readonly string[];
   close(): Promise<void>;
 }
 
-/** `next`: port that clean mails go to. `port`: where it listens; 0: a free one. */
+/** `next` returns the port for clean messages. `port` is the listening port; 0 picks a free one. */
 export async function contentScanner(next: () => number, port = 0): Promise<ContentScanner> {
   const seen: string[] = [];
   const refused: string[] = [];
@@ -57,7 +57,7 @@ export async function contentScanner(next: () => number, port = 0): Promise<Cont
       });
     },
   });
-  server.on('error', () => {}); // A peer that goes away.
+  server.on('error', () => {}); // Expected when a client disconnects.
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
   return {
     port: (server.server.address() as { port: number }).port,

@@ -1,6 +1,7 @@
 /**
- * The revocation list over plain HTTP (RFC 2585): anybody fetches it where the certificates say, caches keep it, and
- * OpenSSL believes it.
+ * The CRL over plain HTTP (RFC 2585): anyone can fetch it from the URL in the certificates, it is cacheable, and
+ * OpenSSL accepts it.
+ *
  * @story
  */
 
@@ -21,7 +22,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-crl-'));
 let gateway: Gateway;
 /** The port of `web.crl`. */
 let lists: string;
-/** Its port for plain HTTP, which stands in the certificates here. */
+/** Its plain HTTP port, which is the one in this test's certificates. */
 let keyServer: string;
 
 before(async () => {
@@ -48,7 +49,7 @@ async function exported(id: string | undefined, name: string): Promise<void> {
   writeFileSync(join(folder, name), Buffer.from(pem.base64, 'base64'));
 }
 
-/** `openssl verify`, with the lists that it fetches itself from where the certificate says. */
+/** Runs `openssl verify`, which fetches the CRLs itself from the URL in the certificate. */
 async function verdict(name: string): Promise<string> {
   const options = ['-crl_check', '-crl_download', '-CAfile', 'root.pem', '-untrusted', 'below.pem'];
   const run = promisify(execFile)('openssl', ['verify', ...options, '-purpose', 'smimesign', name], {
@@ -60,8 +61,8 @@ async function verdict(name: string): Promise<string> {
   );
 }
 
-describe('the revocation list', () => {
-  it('is found by OpenSSL where the certificates say, and names what is revoked', async () => {
+describe('the CRL', () => {
+  it('is found by OpenSSL at the URL in the certificates, and lists the revoked ones', async () => {
     const [id] = await gateway.admin.change<string[]>('certificates.createKeys', {
       address: 'alice@example.org',
       technology: 'smime',
@@ -78,10 +79,10 @@ describe('the revocation list', () => {
     };
     await says(/^alice\.pem: OK/); // The key server may still be starting.
     await gateway.admin.change('certificates.revoke', { id, why: 'superseded', reason: 'test' });
-    await says(/certificate revoked/); // It asks for new lists every few seconds.
+    await says(/certificate revoked/); // The key server polls for new CRLs every few seconds.
   });
 
-  it('agrees with what the key server answers by OCSP, where the certificate says', async () => {
+  it("agrees with the key server's OCSP responses at the URL in the certificate", async () => {
     const openssl = (...args: readonly string[]) => promisify(execFile)('openssl', args, { cwd: folder });
     const named = await openssl('x509', '-in', 'alice.pem', '-noout', '-ocsp_uri');
     assert.equal(named.stdout, `${keyServer}/ocsp\n`);
@@ -95,7 +96,7 @@ describe('the revocation list', () => {
       assert.notEqual((await fetch(`${keyServer}${path}`)).status, 200, path);
   });
 
-  it('is served on the page’s own port and by the key server too, with its type and for caches', async () => {
+  it('is also served on the admin port and by the key server, with its media type and cache headers', async () => {
     for (const base of [lists, gateway.webUrl, keyServer]) {
       const answer = await fetch(`${base}/crl/internal.crl`);
       assert.equal(answer.status, 200);
@@ -111,7 +112,7 @@ describe('the revocation list', () => {
     }
   });
 
-  it('is all that is served there', async () => {
+  it('is the only thing served on its port', async () => {
     for (const path of [
       '/',
       '/trpc/status.overview',

@@ -1,5 +1,6 @@
 /**
- * Mail that leaves is signed by its mail domain, and another program says that the signatures are good.
+ * Outgoing mail is DKIM-signed by its mail domain, and an independent implementation verifies the signatures.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -23,7 +24,7 @@ import { dkimVerdicts } from './mail-verifier.ts';
 
 const reason = 'test';
 let stage: DkimStage;
-/** Takes recipients, and then no mail. */
+/** Accepts recipients, and then rejects the message. */
 const refusing = new SMTPServer({
   authOptional: true,
   disabledCommands: ['STARTTLS', 'AUTH'],
@@ -44,7 +45,7 @@ after(async () => {
 const verdicts = (mail: string): boolean[] => dkimVerdicts(mail, stage.resolver.server);
 
 describe('a mail domain with DKIM keys', () => {
-  it('does not sign before DNS has their records', async () => {
+  it('does not sign until their records are in DNS', async () => {
     const { admin } = stage.gateway;
     const { name } = await admin.change<DkimKeysRow>('dkim.make', { domain, reason });
     await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /no record found/);
@@ -52,7 +53,7 @@ describe('a mail domain with DKIM keys', () => {
     await admin.change('dkim.revoke', { domain, name, reason });
   });
 
-  it('signs what leaves, by RSA and Ed25519, whatever was done to the mail', async () => {
+  it('signs outgoing mail with RSA and Ed25519, however it was processed', async () => {
     await stage.signWithNewKeys();
     for (const subject of ['To  be\tsigned', 'To be left as it is']) {
       const mail = await stage.leaves({ id: `m${subject.length}`, subject });
@@ -68,7 +69,7 @@ describe('a mail domain with DKIM keys', () => {
     }
   });
 
-  it('signs what will be sent, also where the next server takes neither 8-bit text nor UTF-8', async () => {
+  it('signs the form that is actually sent, even if the next hop supports neither 8-bit text nor UTF-8', async () => {
     const talk = await SmtpTalk.greeted(stage.gateway.insidePort);
     await talk.says('MAIL FROM:<alice@example.org> SMTPUTF8 BODY=8BITMIME', 250);
     await talk.says('RCPT TO:<utf8@partner.example>', 250);
@@ -84,7 +85,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.deepEqual(verdicts(mail), [true, true], mail);
   });
 
-  it('takes the place of the own mail server, whose signature is broken by then', async () => {
+  it('signs in place of the internal mail server, whose signature processing has broken', async () => {
     const before = ['DKIM-Signature: v=1; a=rsa-sha256; d=example.org; s=exchange; h=from; bh=x; b=x'];
     const list = ['DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x'];
     const mail = await stage.leaves({ id: 'twice', fields: [...before, ...list] });
@@ -93,7 +94,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.match(await stage.leaves({ id: 'twice-left', subject: 'as it is', fields: before }), /s=exchange/);
   });
 
-  it('signs for nobody else, and nothing that was only passed on', async () => {
+  it('signs neither for other domains nor for relayed mail', async () => {
     const stranger = await stage.leaves({
       id: 'foreign',
       subject: 'as it is',
@@ -113,7 +114,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.deepEqual(selectorsIn(passed), []);
   });
 
-  it('signs reports that the gateway writes', async () => {
+  it("signs the gateway's own reports", async () => {
     const { gateway } = stage;
     const mail = Buffer.from('From: <bob@partner.example>\r\nSubject: to go back\r\n\r\nHello.\r\n');
     await submit(gateway.outsidePort, { from: 'reports@partner.example', to: ['alice@example.org'], mail });
@@ -122,7 +123,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.deepEqual(verdicts(text), [true, true], text);
   });
 
-  it('signs reports about mail that the next server refuses', async () => {
+  it('signs bounces for mail that the next hop rejects', async () => {
     const { gateway } = stage;
     await addOurDomain(gateway, 'refusing.example');
     const mail = Buffer.from('From: <bob@partner.example>\r\nSubject: as it is\r\n\r\nHello.\r\n');
@@ -131,7 +132,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.deepEqual(verdicts(text), [true, true], text);
   });
 
-  it('changes to new keys without a gap, and never signs with revoked ones', async () => {
+  it('rotates keys without a gap, and never signs with revoked ones', async () => {
     const { admin } = stage.gateway;
     const before = await stage.leaves({ id: 'before', subject: 'as it is' });
     const { name } = await stage.signWithNewKeys();
@@ -149,7 +150,7 @@ describe('a mail domain with DKIM keys', () => {
     await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /revoked/);
   });
 
-  it('is led from the command line, too', () => {
+  it('can also be managed from the command line', () => {
     const run = (...words: string[]): string => {
       const command = [PROGRAM, ...words, '--config', stage.gateway.settingsFile];
       const { stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });

@@ -1,4 +1,4 @@
-/** A partner's gateway encrypts to our whole domain: with OpenSSL and with GnuPG, to somebody who has no key. */
+/** A partner's gateway, played by OpenSSL and GnuPG, uses our domain key to encrypt for a user who has no key. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
@@ -32,7 +32,7 @@ async function domainKey(technology: 'smime' | 'openpgp', format: string): Promi
 }
 
 describe('mail that is encrypted to our domain', () => {
-  it('by S/MIME is opened for everybody there', async () => {
+  it('is decrypted for every user with S/MIME', async () => {
     openssl.run(['x509', '-out', 'domain.pem'], await domainKey('smime', 'pem'));
     const named = openssl.run(['x509', '-in', 'domain.pem', '-noout', '-email']).toString();
     assert.match(named, /^domain-confidentiality-authority@example\.org$/m);
@@ -45,7 +45,7 @@ describe('mail that is encrypted to our domain', () => {
     assert.match((await gateway.arrival(to)).text, /for your whole domain/);
   });
 
-  it('by OpenPGP, too', async () => {
+  it('is decrypted for every user with OpenPGP', async () => {
     gnupg.run(['--import'], await domainKey('openpgp', 'openpgp-binary'));
     const recipient = ['--recipient', 'domain-confidentiality-authority@example.org'];
     const armour = gnupg

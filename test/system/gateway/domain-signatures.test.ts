@@ -1,4 +1,4 @@
-/** Two running gateways as partners of each other: each signs as its domain and encrypts to the other's, nobody has keys. */
+/** Two running gateways as partners: each signs with its domain key and encrypts to the other's. No user has keys. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -31,7 +31,7 @@ async function side(domain: string, person: string): Promise<Side> {
   return { gateway, domain, person };
 }
 
-/** The operators hand each other the public part and assign it. */
+/** The administrators exchange the public keys and assign them. */
 async function handOver(from: Side, to: Side, technology: Technology): Promise<void> {
   const request = { address: from.domain, technology, reason: 'test' };
   const [id] = await from.gateway.admin.change<string[]>('certificates.createKeys', request);
@@ -56,7 +56,7 @@ afterEach(async () => {
   await theirs?.gateway.remove();
 });
 
-describe('two gateways that are partners', () => {
+describe('two partner gateways', () => {
   const exchange = async (from: Side, to: Side, technology: Technology): Promise<void> => {
     await handOver(from, to, technology);
     await handOver(to, from, technology);
@@ -77,6 +77,6 @@ describe('two gateways that are partners', () => {
     assert.match(shown.replace(/\r\n /g, ' '), new RegExp(`Signed by the gateway of ${from.domain}`));
   };
 
-  it('sign and encrypt for each other by S/MIME', () => exchange(ours, theirs, 'smime'));
-  it('and by OpenPGP', () => exchange(theirs, ours, 'openpgp'));
+  it('sign and encrypt for each other with S/MIME', () => exchange(ours, theirs, 'smime'));
+  it('sign and encrypt for each other with OpenPGP', () => exchange(theirs, ours, 'openpgp'));
 });

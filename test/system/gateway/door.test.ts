@@ -1,5 +1,7 @@
 /**
- * Connection rules in the running gateway: set by an operator, told to swaks and to the real Postfix, found in what was refused.
+ * Connection rules on a running gateway: set by an administrator, applied to swaks and a real Postfix, and shown in the
+ * list of rejections.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -22,7 +24,7 @@ const A = 1;
 const PTR = 12;
 const MX_SENDER = Buffer.from('\x02mx\x06sender\x07example\0', 'latin1');
 
-describe('the door of a gateway', () => {
+describe('the connection rules of a gateway', () => {
   let gateway: Gateway;
   let relay: Postfix;
   let resolver: Resolver | null = null;
@@ -78,7 +80,7 @@ describe('the door of a gateway', () => {
       ...more,
     );
 
-  it('lets swaks in, and after a change refuses it with the rule in what was refused', async () => {
+  it('accept swaks, then reject it after a change and record the rule with the rejection', async () => {
     assert.match((await swaks(gateway.outsidePort)).text, /250 2\.0\.0 Ok: queued/);
     const rules = [{ name: 'No strangers', listeners: 'outside', senders: { refused: 'sender.example' } }];
     const stopped = await setRules(rules);
@@ -97,7 +99,7 @@ describe('the door of a gateway', () => {
     assert.match((await cli('door', 'refused')).text, /a@sender\.example.*550 5\.7\.1.*No strangers/);
   });
 
-  it('explains what it would say, also by rules that are not set', async () => {
+  it('explain the replies that a client would get, also for unsaved rules', async () => {
     const { text } = await cli('door', 'explain', '--peer', '192.0.2.1', '--from', 'x@sender.example');
     assert.match(text, /inside \(inside\): no rule matches/);
     assert.match(
@@ -116,7 +118,7 @@ describe('the door of a gateway', () => {
     assert.equal(wrong.code, 1);
   });
 
-  it('believes XCLIENT of swaks where a rule names the proxy', async () => {
+  it('accept XCLIENT from swaks if a rule names it as a proxy', async () => {
     const rules = [
       { name: 'Blocked', peers: '203.0.113.0/24', connect: 'refuse' },
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
@@ -134,7 +136,7 @@ describe('the door of a gateway', () => {
     assert.match((await through('203.0.113.4')).text, /554 5\.7\.1 Access denied/);
   });
 
-  it('asks DNS about a client, and refuses nothing when the resolver is away', async () => {
+  it('check a client in DNS, and reject nothing while the resolver is down', async () => {
     const rules = [
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
       { name: 'Named', peers: '192.0.2.0/24', dns: { peerName: 'refuse' } },
@@ -153,7 +155,7 @@ describe('the door of a gateway', () => {
     assert.match(await from('192.0.2.10'), /250 2\.0\.0 Ok: queued/);
   });
 
-  it('makes the real Postfix wait, and takes its mail when the rule is gone', async () => {
+  it('defer a real Postfix, and accept its mail once the rule is removed', async () => {
     const greeting = async (): Promise<number | undefined> => {
       const talk = await SmtpTalk.to(gateway.insidePort);
       const answer = await talk.answer();
@@ -186,7 +188,7 @@ describe('the door of a gateway', () => {
     await gateway.arrival('bob@example.org', ({ text }) => text.includes('Subject: patient'));
   });
 
-  it('takes limits while it runs, and the status tells which one counts', async () => {
+  it('apply new limits at run time, and the status shows which one is in effect', async () => {
     const set = await cli(
       'door',
       'set-limits',
@@ -216,7 +218,7 @@ describe('the door of a gateway', () => {
       /recipientsMax: 7, set in the event log \(sealgate\.yaml: 1000\)/,
     );
     assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +event log +1000/);
-    // A slip is no "default".
+    // A typo is not treated as "default".
     assert.equal((await cli('door', 'set-limits', '--recipients', 'seven', '--reason', 'test')).code, 2);
     assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +event log +1000/);
     await cli('door', 'set-limits', '--recipients', 'default', '--reason', 'test');

@@ -1,6 +1,6 @@
 /**
- * The dry run says what the mail line does: each mail of a table goes through the running gateway, and is tried as a file and,
- * where an operator can state its properties, by these.
+ * A dry run must predict what the pipeline does. Each message in the table is sent through a running gateway, and is
+ * also dry-run as a file and, where possible, from its stated properties.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -62,7 +62,7 @@ interface Row {
   readonly to?: readonly string[];
   /** Fields and body; From, To and Subject are added where they are missing. */
   readonly mail?: string;
-  /** The same in the words of the page; absent: it cannot be said there. */
+  /** The same message as the admin UI would describe it; absent if it cannot be described there. */
   readonly stated?: Partial<DryRunMail>;
 }
 
@@ -186,7 +186,7 @@ interface Decided {
   readonly end: string;
 }
 
-/** What the trace of a mail says that was sent. */
+/** What was sent, according to the message's trace. */
 async function sent(row: Row): Promise<readonly Decided[]> {
   const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
   const port = zone === 'inside' ? gateway.insidePort : gateway.outsidePort;
@@ -213,7 +213,7 @@ const ENDS: readonly (readonly [RegExp, string])[] = [
   [/./, 'delivered'],
 ];
 
-/** In the words of the trace. */
+/** Converts a dry run result to the trace's format. */
 const asTraced = ({ recipient, rule, direction, actions, result }: DryRunDecision): Decided => ({
   recipient,
   rule,
@@ -251,8 +251,8 @@ after(async () => {
   partner?.remove();
 });
 
-describe('the dry run names', () => {
-  it('the key of the partner, what each condition saw, and the header that leaves', async () => {
+describe('the dry run shows', () => {
+  it("the recipient's key, the value that each condition saw, and the outgoing header", async () => {
     const file = {
       zone: 'inside',
       listener: 'inside',
@@ -279,7 +279,7 @@ describe('the dry run names', () => {
   });
 });
 
-describe('the dry run decides as the mail line does', () => {
+describe('the dry run decides as the pipeline does', () => {
   for (const [name, row] of Object.entries(ROWS)) {
     it(name, async () => {
       const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;

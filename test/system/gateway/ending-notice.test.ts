@@ -1,5 +1,6 @@
 /**
- * Certificates that the gateway cannot renew end in five days: the postmaster and their owners get one mail about it.
+ * Certificates that the gateway cannot renew expire in five days. The postmaster and their owners each get one notice.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +22,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Self-signed, for five days. */
+/** Self-signed and valid for five days. */
 function certificateOf(address: string): { readonly p12: Buffer; readonly pem: Buffer } {
   const run = (args: readonly string[]): Buffer =>
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
@@ -34,7 +35,7 @@ function certificateOf(address: string): { readonly p12: Buffer; readonly pem: B
   return { p12, pem: run(['x509', '-in', 'own.pem']) };
 }
 
-it('tells the postmaster once', async () => {
+it('notifies the postmaster once', async () => {
   const [tlsKey, tlsCertificate] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
   const made = [
     'req',
@@ -49,7 +50,7 @@ it('tells the postmaster once', async () => {
   ];
   execFileSync('openssl', [...made, '-keyout', tlsKey, '-out', tlsCertificate], { stdio: 'ignore' });
   gateway = await runGateway({ receive: { postmaster: OFFICER, tlsCertificate, tlsKey } });
-  await gateway.stop(); // At the very first start the queue may not be there yet.
+  await gateway.stop(); // On the very first start, the queue may not exist yet.
   await gateway.start();
   const mail = await gateway.arrival(OFFICER);
   assert.match(mail.text, /Subject: Email gateway: certificates expiring soon \(1\)/);
@@ -63,7 +64,7 @@ it('tells the postmaster once', async () => {
   assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(OFFICER)).length, 1);
 });
 
-it('tells the owner once, in the language of the mail domain, and no partner', async () => {
+it('notifies the owner once, in the language of the mail domain, and never an external user', async () => {
   assert.ok(gateway);
   const [anna, carl, bob] = ['anna@example.org', 'carl@example.org', 'bob@partner.example'];
   await addOurDomain(gateway, 'example.org');

@@ -1,4 +1,4 @@
-/** ESMTP extensions through the whole gateway: binary mail to partners, and mail that a domain asks for (ETRN). */
+/** ESMTP extensions through the whole gateway: binary messages, and queue runs requested with ETRN. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -81,7 +81,7 @@ async function submitBinary(port: number, from: string, to: string, mail: Buffer
 
 const digest = (octets: Uint8Array): string => createHash('sha256').update(octets).digest('hex');
 
-/** Digests of the attachments, each read as what its encoding says. */
+/** The digests of the attachments, each decoded according to its encoding. */
 function attachments(mail: Buffer): string[] {
   const parts = mail.toString('latin1').split(/\r\n--b7(?:--)?\r\n/);
   return parts.flatMap((part) => {
@@ -92,8 +92,8 @@ function attachments(mail: Buffer): string[] {
   });
 }
 
-describe('a binary mail', () => {
-  it('is signed and encrypted, and its attachment is the same octet by octet', async () => {
+describe('a binary message', () => {
+  it('is signed and encrypted, and its attachment is unchanged byte for byte', async () => {
     await submitBinary(gateway.insidePort, alice, bob, binaryMail(bob, 'to-bob'));
     const { raw } = await gateway.arrival(bob, ({ text }) => text.includes('to-bob'));
     assert.doesNotMatch(raw.toString('latin1'), /[^\t\r\n\x20-\x7e]/);
@@ -104,7 +104,7 @@ describe('a binary mail', () => {
     assert.deepEqual(attachments(opened), [digest(TRAPS)]);
   });
 
-  it('from outside reaches a mail server without BINARYMIME as one mail, with the same attachment', async () => {
+  it('from outside reaches a mail server without BINARYMIME as one message with the same attachment', async () => {
     await submitBinary(gateway.outsidePort, bob, alice, binaryMail(alice, 'to-alice'));
     const { raw } = await gateway.arrival(alice, ({ text }) => text.includes('to-alice'));
     assert.deepEqual(attachments(raw), [digest(TRAPS)]);
@@ -113,7 +113,7 @@ describe('a binary mail', () => {
 });
 
 describe('ETRN', () => {
-  it('brings what waits for a domain, to whom it may concern', async () => {
+  it("delivers the mail queued for a domain to that domain's server", async () => {
     const talk = await SmtpTalk.greeted(gateway.insidePort);
     await talk.says('ETRN quiet.example', '251 2.0.0 OK, no messages');
     await submit(gateway.outsidePort, {
@@ -121,7 +121,7 @@ describe('ETRN', () => {
       to: [eve],
       mail: `From: ${bob}\r\nTo: ${eve}\r\nSubject: waits\r\n\r\nHello\r\n`,
     });
-    // A try that is still under way would bring it as soon as somebody listens there.
+    // An attempt that is still in progress would deliver the message as soon as the server listens.
     const hasTried = (times: number) => async (): Promise<boolean> => {
       const rows = await gateway.admin.query<QueueRow[]>('queue.list');
       return rows.some(({ recipients, attempts }) => recipients.includes(eve) && attempts >= times);
@@ -131,7 +131,7 @@ describe('ETRN', () => {
     await until(hasTried(2), WAIT_MS, () => gateway.output());
     branch = await nextHop({}, branchPort);
     const { mails } = branch;
-    // The mail server of the branch asks, at the door for strangers.
+    // The branch office's mail server sends ETRN on the external listener.
     const asks = await SmtpTalk.greeted(gateway.outsidePort);
     await asks.says('ETRN partner.example', '459 4.7.1');
     await asks.says('ETRN #queue', '459 4.7.1');

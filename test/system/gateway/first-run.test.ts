@@ -1,5 +1,7 @@
 /**
- * A real try-out on the command line: ready-made rule books, the first run while it stays a try-out, and changes of its settings.
+ * A real gateway in demo mode, from the command line: the built-in rule sets, a first run that stays in demo mode, and
+ * settings changes.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -30,7 +32,7 @@ const NOBODY = 'nobody@partner.example';
 let gateway: TryOut;
 let admin: AdminClient;
 let file: string;
-/** Holds a port, and is the only server that an address of these tests names. */
+/** Occupies a port, and is the only server that any address in these tests refers to. */
 let other: NextHop;
 
 before(async () => {
@@ -51,7 +53,7 @@ async function sealgate(...words: string[]): Promise<{ status: number; said: str
   return { status: code, said: `${out}${err}` };
 }
 
-describe('the ready-made rule books, by dry runs', () => {
+describe('the built-in rule sets, checked with dry runs', () => {
   const CLEAR = 'signed by smime, not encrypted';
   const PDF = 'encrypted PDF, its carrier signed';
   const CASES: Record<RuleSetTemplate, Record<'plain' | 'board' | 'foreign', RegExp | string>> = {
@@ -102,7 +104,7 @@ describe('the ready-made rule books, by dry runs', () => {
     });
   }
 
-  it('are printed as a file that is taken as a draft', async () => {
+  it('are printed as a file that is accepted as a draft', async () => {
     const book = join(gateway.folder, 'book.yaml');
     writeFileSync(
       book,
@@ -113,17 +115,17 @@ describe('the ready-made rule books, by dry runs', () => {
   });
 });
 
-describe('the first run of a try-out that stays one', () => {
+describe('a first run that stays in demo mode', () => {
   const state = (): Promise<SetupState> => admin.query('setup.state');
 
-  /** As the partner reads the mail that leaves next. */
+  /** The next outgoing message, as its recipient reads it. */
   async function read(): Promise<MailboxMail['reading']> {
     const list = (): Promise<MailboxRow[]> => admin.query('mailbox.list');
     await until(async () => (await list()).length > 0, WAIT_MS, gateway.output);
     return (await admin.query<MailboxMail>('mailbox.get', { id: (await list())[0]?.id })).reading;
   }
 
-  it('names the authority anew, also for who has had a certificate, and opens no port', async () => {
+  it('renames the CA, also for users who already have a certificate, and opens no port', async () => {
     assert.equal((await state()).isOffered, true);
     await admin.change('mailbox.sendSample', { technology: 'smime' });
     assert.match((await read()).signerIssuer, /Example Organisation/);
@@ -152,13 +154,13 @@ describe('the first run of a try-out that stays one', () => {
     assert.match(signerIssuer, /Acme Mail CA Issuing 2/);
   });
 
-  it('does nothing a second time, and is not offered once it is declined', async () => {
+  it('does nothing the second time, and is not offered again once declined', async () => {
     assert.equal((await sealgate('setup', 'apply', '--dry-run')).said.trim(), 'nothing would change');
     await admin.change('setup.decline', {});
     assert.equal((await state()).isOffered, false);
   });
 
-  it('does not end the try-out with a next hop that leads back', async () => {
+  it('does not leave demo mode with a next hop that loops back', async () => {
     const server = { host: '127.0.0.1', port: other.port, tls: 'none' };
     const mailServer = { kind: 'postfix', ...server, peers: ['127.0.0.1'] };
     const loop = { mailServer, nextHop: { kind: 'relay', ...server }, listen: null };
@@ -177,7 +179,7 @@ describe('changing the settings of a running gateway', () => {
   };
   const inside = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
 
-  it('shows the difference, keeps comments, takes the change up, and records who and why', async () => {
+  it('shows the diff, keeps comments, applies the change, and records who and why', async () => {
     const port = await freePort();
     const words = ['config', 'set', 'receive.listeners', JSON.stringify(inside(port))];
     const { status, said } = await sealgate(...words, '--reason', 'ticket 7');
@@ -190,7 +192,7 @@ describe('changing the settings of a running gateway', () => {
     assert.doesNotMatch(told, /hunter2/);
   });
 
-  it('puts the file back when the page cannot start with it, and says why', async () => {
+  it('restores the file if the admin server cannot start with it, and reports why', async () => {
     const before = readFileSync(file, 'utf8');
     const { kind, problem } = await set('System', 'web.port', other.port);
     assert.equal(kind, 'put-back');
@@ -199,7 +201,7 @@ describe('changing the settings of a running gateway', () => {
     assert.equal((await fetch(`${gateway.webUrl}/trpc/session.current`)).status < 500, true);
   });
 
-  it('refuses files, programs, the entries of another role, and what would lose mail', async () => {
+  it("rejects changes to files, programs, another role's settings, and anything that would lose mail", async () => {
     const route = { domain: '*', host: '127.0.0.1', port: other.port };
     const passwordFile = join(gateway.folder, 'relay-password');
     writeFileSync(passwordFile, 'secret');

@@ -96,7 +96,7 @@ it('delivers to a webhook once its CA is named, also after a move', async () => 
   await proxy.logged(`CONNECT ${hookHost} 200 sealgate`);
 });
 
-it('leaves a busy webhook alone until its Retry-After', async () => {
+it('does not retry a busy webhook before its Retry-After', async () => {
   await sealgate(
     'alarms',
     'set',
@@ -113,7 +113,7 @@ it('leaves a busy webhook alone until its Retry-After', async () => {
   assert.equal(hooked.filter((one) => one === 'POST /busy').length, 1);
 });
 
-it('keeps the password of the proxy from the log, and from a proxy that an operator names', async () => {
+it('keeps the proxy password out of the log and away from a proxy that an administrator names', async () => {
   const value = JSON.stringify({ ...proxy.proxy, url: `http://${hookHost}` });
   await assert.rejects(
     gateway.admin.change('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),

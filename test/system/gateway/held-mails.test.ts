@@ -1,7 +1,8 @@
 /**
- * Held mails: they go on by themselves when the key is here, each once; a file that cannot be read is
- * held and kept; kills in the middle lose nothing. An operator finds them, looks at their structure, returns one to its sender,
- * several at once; and never sees what they say.
+ * Quarantined messages. Each is released exactly once when its key arrives, an unreadable file is quarantined and kept,
+ * and kills lose nothing. An administrator can search them, inspect their structure, and bounce them singly or in bulk,
+ * but never sees their content.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -98,8 +99,8 @@ const arrived = (subject: string, recipient: string): Promise<void> =>
     () => gateway.output(),
   );
 
-describe('a mail that waits for a key', () => {
-  it('goes on by itself when the key is here, for whom it is, and for nobody else', async () => {
+describe('a message that waits for a key', () => {
+  it('is released automatically when the key arrives, and only for that recipient', async () => {
     const [eva, fred, byHand] = ['eva@partner.example', 'fred@partner.example', 'byhand@partner.example'];
     await send('waits', eva, fred, byHand);
     await heldCount(2);
@@ -113,13 +114,13 @@ describe('a mail that waits for a key', () => {
     assert.deepEqual([arrivals('waits', eva), arrivals('waits', fred), arrivals('waits', byHand)], [1, 1, 0]);
   });
 
-  it('and one that waits for a person goes on when a person says so', async () => {
+  it('and one that waits for a decision is released when an administrator says so', async () => {
     const [row] = await held();
     await gateway.admin.change('queue.drop', { holdId: row?.holdId, reason: 'test' });
     await heldCount(0);
   });
 
-  it('is neither lost nor doubled beyond its kills when protect is killed again and again', async () => {
+  it('is not lost, and is duplicated at most once per kill, when protect is killed repeatedly', async () => {
     const people = Array.from({ length: 12 }, (_, n) => `kill-${n}@partner.example`);
     for (const address of people) await send('killed', address);
     await heldCount(people.length);
@@ -139,7 +140,7 @@ describe('a mail that waits for a key', () => {
       const now = people.slice(n, n + 3);
       for (const address of now) await keyArrives(address);
       await kill();
-      // One that is under way at three kills is held as the one that kills: that is another test.
+      // A message that is in progress during three kills is quarantined as their cause, which another test covers.
       for (const address of now) await arrived('killed', address);
     }
     await heldCount(0);
@@ -167,7 +168,7 @@ describe('a spooled file that cannot be read', () => {
     session: { zone: 'inside', listener: 'inside', receivedAtMs: Date.now(), tls: null },
   });
 
-  it('is held, kept as it is, and told; the others go on', async () => {
+  it('is quarantined unchanged and reported, while other messages continue', async () => {
     const header = headerOf(newSpoolId('test-gateway', 1, Date.now()));
     const sealer = new Sealer(readFileSync(gateway.layout.spoolPublicKey));
     const whole = [...sealer.begin(header), ...sealer.push(Buffer.alloc(200_000, 'x')), ...sealer.end()];
@@ -189,7 +190,7 @@ describe('a spooled file that cannot be read', () => {
     await arrived('after the damage', 'gina@partner.example');
   });
 
-  it('is processed when a sound copy was put in its place', async () => {
+  it('is processed once it is replaced with an intact copy', async () => {
     const [row] = (await held()).filter((one) => one.recipients.length === 0);
     assert.ok(row);
     const header = headerOf(row.spoolId);
@@ -255,10 +256,10 @@ const reports = (): string[] =>
     .filter(({ recipients, text }) => recipients.includes(ann) && text.includes('multipart/report'))
     .map(({ text }) => text);
 
-describe('a held mail in the hands of an operator', () => {
+describe('managing a quarantined message', () => {
   before(() => gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'de' }));
 
-  it('is found by why, by rule and by addresses', async () => {
+  it('finds it by cause, rule and address', async () => {
     await sendSecret('held@partner.example', 'secret@partner.example');
     await heldFor('held@partner.example', 'secret@partner.example');
     const byRule = await done('queue', 'held', '--why', 'rule', '--rule', 'boss');
@@ -269,7 +270,7 @@ describe('a held mail in the hands of an operator', () => {
     assert.equal((await sealgate('queue', 'held', '--why', 'nonsense')).code, 2);
   });
 
-  it('shows its parts and its way, and neither its text nor its subject', async () => {
+  it('shows its parts and its route, but neither its text nor its subject', async () => {
     const [row] = await heldFor('held@partner.example');
     const look = await done('queue', 'look', row?.holdId ?? '');
     assert.match(look, /From: Ann <ann@example\.org>/);
@@ -277,7 +278,7 @@ describe('a held mail in the hands of an operator', () => {
     assert.ok(!look.includes(SECRET), look);
   });
 
-  it('goes back to its sender, who reads why in his language and nothing of the mail', async () => {
+  it("bounces it with the reason in the sender's language and none of its content", async () => {
     const [row] = await heldFor('held@partner.example');
     await done('queue', 'return', row?.holdId ?? '', '--reason', 'not for him', '--text', 'Bitte anrufen.');
     await until(
@@ -294,7 +295,7 @@ describe('a held mail in the hands of an operator', () => {
       const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId: row?.spoolId });
       return mail?.decision?.recipients.find(({ recipient }) => recipient === 'held@partner.example');
     };
-    // What protect writes is read by the management a moment later.
+    // The admin side reads what protect writes a moment later.
     let trace = await traceNow();
     await until(
       async () => {
@@ -311,7 +312,7 @@ describe('a held mail in the hands of an operator', () => {
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('held@partner.example')));
   });
 
-  it('is acted on together with others, each recorded; one that is gone does not stop them', async () => {
+  it('acts on several at once and records each, even if one no longer exists', async () => {
     const people = ['held1@partner.example', 'held2@partner.example', 'held3@partner.example'];
     for (const address of people) await sendSecret(address);
     const ids = (await heldFor(...people)).map(({ holdId }) => holdId);

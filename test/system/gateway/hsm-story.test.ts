@@ -1,6 +1,7 @@
 /**
- * Keys in a security module (SoftHSM), through a running gateway: a mail signed there leaves, waits while the module is away, and leaves
- * by itself when it is back.
+ * HSM keys (SoftHSM) on a running gateway: a message is signed in the HSM, waits while the HSM is unavailable, and is
+ * sent automatically when it returns.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -53,8 +54,8 @@ const write = (subject: string, to: string): Promise<string> =>
     mail: `From: Alice <${alice}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`,
   });
 
-describe('a person whose signing key is in a security module', () => {
-  it('sends mails that OpenSSL verifies, by an authority that is there, too', async () => {
+describe('a user whose signing key is in an HSM', () => {
+  it('sends messages that OpenSSL verifies, under a CA whose key is also in the HSM', async () => {
     await write('first', bob);
     const { raw } = await gateway.arrival(bob);
     partner.file('first.eml', raw);
@@ -68,7 +69,7 @@ describe('a person whose signing key is in a security module', () => {
     assert.deepEqual(usages, [`${alice} sign`, 'people-2 authority']);
   });
 
-  it('cannot have it exported, and the log tells of no export', async () => {
+  it('cannot have the key exported, and the log records no export', async () => {
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: alice,
     });
@@ -81,13 +82,13 @@ describe('a person whose signing key is in a security module', () => {
     assert.doesNotMatch(JSON.stringify(await detailsOf()), /PrivateKeyExported/);
   });
 
-  it('gets no decryption key there, since this module cannot decrypt with RSA', async () => {
+  it('gets no decryption key there, because this HSM cannot decrypt with RSA', async () => {
     const choice = { authorities: true, signing: true, decryption: true, dkim: false, reason };
     await assert.rejects(gateway.admin.change('residentKeys.choose', choice), /The HSM lacks CKM_RSA_X_509/);
     assert.equal((await gateway.admin.query<ResidentKeys>('residentKeys.read')).residence.decryption, false);
   });
 
-  it('has mails wait while the module is away, and leave when it is back', async () => {
+  it('has messages wait while the HSM is unavailable, and sent when it returns', async () => {
     const giveBack = keepAway(gateway, 'hsm');
     assert.match(await write('second', bob), /^250/);
     const reasons = async (): Promise<string[]> => {
@@ -99,7 +100,7 @@ describe('a person whose signing key is in a security module', () => {
       WAITS_MS,
       () => gateway.output(),
     );
-    // What needs no key of the module goes on.
+    // Mail that needs no HSM key is not affected.
     const plain = `From: ${bob}\r\nTo: ${alice}\r\nSubject: plain\r\nMessage-ID: <p@partner.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [alice], mail: plain });
     await gateway.arrival(alice);

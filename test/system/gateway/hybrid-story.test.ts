@@ -1,6 +1,7 @@
 /**
- * People with a mail program that has its own key, and people who are away: what the user operator and the rules make of their
- * mail, in a running gateway.
+ * Users whose mail client has its own key, and absent users: how their settings and the rules affect their mail on a
+ * running gateway.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -89,8 +90,8 @@ after(async () => {
   gnupg?.remove();
 });
 
-describe('people with a mail program of their own', () => {
-  it('get mail encrypted to it, once an operator has imported its certificate or key', async () => {
+describe('users whose mail client has its own key', () => {
+  it('get mail encrypted to it once an administrator has imported its certificate or key', async () => {
     const send = (to: string, subject: string) =>
       submit(gateway.outsidePort, { from: bob, to: [to], mail: mailOf(bob, to, subject) });
     await send(alice, 'one');
@@ -119,7 +120,7 @@ describe('people with a mail program of their own', () => {
     assert.match(gnupg.decrypt(armour ?? '').output, /the secret plan/);
   });
 
-  it('send meeting requests as their setting says', async () => {
+  it('send meeting requests according to their setting', async () => {
     const event = 'BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR\r\n';
     const mail = mailOf(alice, bob, 'meeting', `Content-Type: text/calendar; method=REQUEST\r\n\r\n${event}`);
     await submit(gateway.insidePort, { from: alice, to: [bob], mail });
@@ -129,8 +130,8 @@ describe('people with a mail program of their own', () => {
   });
 });
 
-describe('a deputy', () => {
-  it('is appointed on the command line, reads the mail, and ends when the operator says so', async () => {
+describe('a delegate', () => {
+  it('is appointed from the command line, receives the mail, and is removed by the administrator', async () => {
     const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
     sealgate('people', 'deputy', alice, emil, '--until', tomorrow, '--reason', 'on leave');
     assert.match(sealgate('people', 'deputies'), /alice@example\.org +emil@example\.org/);

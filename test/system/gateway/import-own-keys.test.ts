@@ -1,6 +1,6 @@
 /**
- * Private keys that an operator imports, through the running gateway: after each import mail is signed with the right one,
- * and mail to it is opened; OpenSSL and GnuPG are the other side.
+ * Importing private keys into a running gateway. After each import, outgoing mail must be signed with the right key and
+ * incoming mail must be decrypted. OpenSSL and GnuPG play the other side.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -45,7 +45,7 @@ const outcomes = ({ entries }: ImportReport, what: string): string[] =>
 interface Wanted {
   readonly addresses: readonly string[];
   readonly usage?: string;
-  /** Days from now; negative: it has ended. */
+  /** Days from now; negative if it has expired. */
   readonly until?: number;
 }
 
@@ -62,7 +62,7 @@ policy=any
 commonName=supplied
 `;
 
-/** `NAME.pem` and `NAME.key` in the partner's folder, with dates as they are in other gateways' files. */
+/** Creates `NAME.pem` and `NAME.key` in the partner's folder, with dates like those in files exported from other gateways. */
 function certificate(name: string, { addresses, usage = BOTH, until = 60 }: Wanted): void {
   const names = addresses.map((address) => `email:${address}`).join(',');
   const fields = `keyUsage=critical,${usage}\nextendedKeyUsage=emailProtection\nsubjectAltName=${names}`;
@@ -91,7 +91,7 @@ let mails = 0;
 const mailOf = (id: string, from: string, to: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${id}\r\nMessage-ID: <${id}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
 
-/** Sends a mail to Bob, who finds out who signed it and which certificates came with it. */
+/** Sends a message to Bob, and returns its signer and the certificates that came with it. */
 async function signerOf(from: string): Promise<{ signer: string; others: string }> {
   const id = `out-${++mails}`;
   const mail = mailOf(id, from, bob, 'Content-Type: text/plain\r\n\r\nhello\r\n');
@@ -108,7 +108,7 @@ async function signerOf(from: string): Promise<{ signer: string; others: string 
   return { signer: fingerprint('signer.pem'), others: all };
 }
 
-/** A mail encrypted to `NAME.pem` arrives open. */
+/** Asserts that a message encrypted to `NAME.pem` arrives decrypted. */
 async function opens(address: string, name: string): Promise<void> {
   const id = `in-${++mails}`;
   const content = `Content-Type: text/plain\r\n\r\nfor ${address} only\r\n`;
@@ -120,7 +120,7 @@ async function opens(address: string, name: string): Promise<void> {
 }
 
 describe('a PKCS#12 file', () => {
-  it('with the keys of two people equips both', async () => {
+  it('with the keys of two users provisions both', async () => {
     for (const name of ['iris', 'jonas']) certificate(name, { addresses: [`${name}@example.org`] });
     const file = joinedPkcs12([p12('iris', '-nomac'), p12('jonas', '-nomac')]);
     const report = await importFile('keystore.p12', file, PASSWORD);
@@ -144,7 +144,7 @@ describe('a PKCS#12 file', () => {
     }
   });
 
-  it('for signing and another for encryption belong together, whichever comes first', async () => {
+  it('for signing and another for encryption are paired, in either order', async () => {
     for (const [name, first, second] of [
       ['mona', 'sign', 'encrypt'],
       ['nora', 'encrypt', 'sign'],
@@ -161,7 +161,7 @@ describe('a PKCS#12 file', () => {
     }
   });
 
-  it('that signs only is completed by the own CA, so that partners can answer encrypted', async () => {
+  it('for signing only is supplemented by the internal CA, so that replies can be encrypted', async () => {
     certificate('olga', { addresses: ['olga@example.org'], usage: 'digitalSignature' });
     const report = await importFile('olga.p12', p12('olga'), PASSWORD);
     assert.match(report.entries[0]?.note ?? '', /only for signing/);
@@ -170,7 +170,7 @@ describe('a PKCS#12 file', () => {
     assert.match(others, /Key Encipherment|Key Agreement/);
   });
 
-  it('that has ended, or ends sooner, does not take the place of a better one', async () => {
+  it('that has expired, or expires sooner, does not replace a better one', async () => {
     const addresses = ['paul@example.org'];
     certificate('paul-good', { addresses, until: 400 });
     certificate('paul-old', { addresses, until: -3 });
@@ -186,7 +186,7 @@ describe('a PKCS#12 file', () => {
 });
 
 describe('a PEM file', () => {
-  it('with certificate and private key, locked or not, is imported as one', async () => {
+  it('with a certificate and a private key, encrypted or not, is imported as a pair', async () => {
     for (const [name, lock] of [
       ['rita', ['-passout', `pass:${PASSWORD}`, '-aes256']],
       ['stan', []],
@@ -202,7 +202,7 @@ describe('a PEM file', () => {
     }
   });
 
-  it('with a private key alone asks for the certificate, and takes it when that is known', async () => {
+  it('with only a private key needs the certificate, and is accepted once that is known', async () => {
     certificate('tina', { addresses: ['tina@example.org'] });
     const key = partner.run(['rsa', '-in', 'tina.key', '-traditional']);
     const { entries } = await importFile('tina.key', key);
@@ -217,7 +217,7 @@ describe('a PEM file', () => {
   });
 });
 
-/** Who signed a mail to Pia, as GnuPG tells it. */
+/** The signer of a message to Pia, according to GnuPG. */
 async function openPgpSignerOf(person: string): Promise<string> {
   const id = `pgp-${++mails}`;
   const mail = mailOf(id, person, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
@@ -227,7 +227,7 @@ async function openPgpSignerOf(person: string): Promise<string> {
   return gnupg.decrypt(armour).status;
 }
 
-/** A mail that Pia encrypted with the key of `owner` arrives open. */
+/** Asserts that a message that Pia encrypted to the key of `owner` arrives decrypted. */
 async function opensOpenPgp(address: string, owner: string): Promise<void> {
   const id = `pgp-in-${++mails}`;
   const text = gnupg.run(['--armor', '--encrypt', '--recipient', owner], `only for ${address}\n`).toString();
@@ -238,7 +238,7 @@ async function opensOpenPgp(address: string, owner: string): Promise<void> {
 }
 
 describe('an OpenPGP file', () => {
-  it('with the private keys of several people, and a public part, equips all of them', async () => {
+  it("with several users' private keys and a public key provisions all of them", async () => {
     const people = ['dora@example.org', 'emil@example.org'];
     for (const person of people)
       gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'default', '1y']);
@@ -256,7 +256,7 @@ describe('an OpenPGP file', () => {
     }
   });
 
-  it('whose signing part is kept offline opens mail, and the gateway makes a key that signs', async () => {
+  it('whose signing key is kept offline decrypts mail, and the gateway generates a signing key', async () => {
     const person = 'gerd@example.org';
     gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'default', '1y']);
     const { entries } = await importFile('gerd.gpg', gnupg.run(['--export-secret-subkeys', person]));
@@ -266,7 +266,7 @@ describe('an OpenPGP file', () => {
     await opensOpenPgp(person, person);
   });
 
-  it('with a signing part of its own signs with it, also without the primary key', async () => {
+  it('with a signing subkey signs with it, even without the primary key', async () => {
     const person = 'hugo@example.org';
     gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'cert', '1y']);
     const fingerprints = gnupg.run(['--with-colons', '--list-keys', person]).toString();
@@ -278,7 +278,7 @@ describe('an OpenPGP file', () => {
     await opensOpenPgp(person, person);
   });
 
-  it('for two addresses of one person serves both, is shown once, and is revoked for both', async () => {
+  it('for two addresses of one user serves both, is listed once, and is revoked for both', async () => {
     const addresses = ['frida@example.org', 'f.maier@example.org'];
     gnupg.run(['--quick-generate-key', `<${addresses[0]}>`, 'default', 'default', '1y']);
     gnupg.run(['--quick-add-uid', addresses[0]!, `<${addresses[1]}>`]);
@@ -305,8 +305,8 @@ describe('an OpenPGP file', () => {
   });
 });
 
-describe('somebody with a new name', () => {
-  it('goes on reading what partners encrypt with the old certificate, once it is assigned', async () => {
+describe('a user with a new name', () => {
+  it('can still read mail encrypted to the old certificate, once it is assigned', async () => {
     certificate('anna', { addresses: ['anna.smit@example.org'] });
     const { entries } = await importFile('anna.p12', p12('anna'), PASSWORD);
     gnupg.run(['--quick-generate-key', '<anna.smit@example.org>', 'default', 'default', '1y']);
@@ -325,8 +325,8 @@ describe('somebody with a new name', () => {
   });
 });
 
-describe('somebody whose key was revoked', () => {
-  it('signs the next mail with a new one', async () => {
+describe('a user whose key was revoked', () => {
+  it('signs the next message with a new one', async () => {
     const person = 'kai@example.org';
     const revokeAll = async (): Promise<string[]> => {
       const { rows } = await gateway.admin.query<{ rows: { id: string; revoked: boolean }[] }>(

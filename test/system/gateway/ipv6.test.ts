@@ -1,4 +1,4 @@
-/** Listeners for IPv4 and IPv6 at once (`::`): each client is known by the address that it has, in rules and for devices. */
+/** Dual-stack listeners (`::`): rules and devices see each client's real IPv4 or IPv6 address. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -38,11 +38,11 @@ async function takes(host: string, port: number, sender: string): Promise<boolea
 }
 
 describe('listeners on ::', () => {
-  it('are told as they are written in addresses', () => {
+  it('are reported in the usual address notation', () => {
     assert.match(gateway.output(), new RegExp(`Mail inside +\\[::\\]:${gateway.insidePort}\\n`));
   });
 
-  it('hold devices of both kinds of address to their senders', async () => {
+  it('restrict both IPv4 and IPv6 devices to their allowed senders', async () => {
     const devices = { [FOUR]: 'four', [SIX]: 'six' };
     for (const [host, name] of Object.entries(devices)) {
       const sender = `${name}@example.org`;

@@ -1,6 +1,7 @@
 /**
- * Process isolation on the data folder of a running gateway: whoever takes over `receive`, `send` or `publish`
- * reads no key, no token, no ledger, no trace of others, whatever files there really are.
+ * Process isolation on a running gateway's real data folder: a compromised `receive`, `send` or `publish` cannot read
+ * any key, token or ledger, or other processes' traces.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +22,7 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-/** What each may read below the data folder, and why. */
+/** What each process may read in the data folder, and why. */
 const MAY_READ = {
   receive:
     /^(spool\/(spool\.pub|receive-[a-z]+\.json)$|spool\/(incoming|ready|spare)(\/|$)|(trace|owners)\/receive\.|receive\/)/,
@@ -30,8 +31,8 @@ const MAY_READ = {
 } as const;
 
 for (const name of ['receive', 'send', 'publish'] as const) {
-  describe(`a program in the place of ${name}`, () => {
-    it('reads and writes none of the files that are not its own', () => {
+  describe(`a program that replaces ${name}`, () => {
+    it('cannot read or write files that are not its own', () => {
       const { gateway } = stage;
       const { root } = gateway.layout;
       const all = readdirSync(root, { recursive: true, withFileTypes: true })
@@ -66,7 +67,7 @@ for (const name of ['receive', 'send', 'publish'] as const) {
       assert.equal(run.stdout.trim(), '[]', run.stderr);
     });
 
-    it('gets nothing out of a socket without its token', () => {
+    it('gets nothing from a socket without its token', () => {
       const { gateway } = stage;
       const script = join(gateway.folder, `socket-${name}.mjs`);
       const sockets = [gateway.layout.keysSocket, gateway.layout.ledgerSocket];
@@ -102,7 +103,7 @@ for (const name of ['receive', 'send', 'publish'] as const) {
 
 it('an idle gateway writes nothing to its disk', () => comesToRest(stage.gateway.layout, 2200));
 
-it('and the gateway goes on', async () => {
+it('the gateway still works afterwards', async () => {
   await stage.incoming({
     id: 'isolation-after',
     from: bob,

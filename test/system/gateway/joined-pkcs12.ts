@@ -1,4 +1,4 @@
-/** A key store with several entries, as Java writes them: OpenSSL makes only files with one. */
+/** Builds a key store with several entries, as Java writes them. OpenSSL can only create files with one. */
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
   encodeDer,
@@ -12,7 +12,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
-/** `files`: PKCS#12 without a MAC, all under one password. RFC 7292 §4: their contents stand one behind the other. */
+/** `files` are PKCS#12 files without a MAC, all with the same password. Their contents are concatenated (RFC 7292 §4). */
 export function joinedPkcs12(files: readonly Buffer[]): Buffer {
   const contents = files.map((file) => {
     const pfx = readBer(file, TAG.sequence).children();

@@ -1,6 +1,7 @@
 /**
- * Somebody of ours writes to partners who have never written: their keys are found at OpenLDAP, at a server that speaks
- * HKP, and in a DNS zone that Unbound validates. OpenSSL and GnuPG read what arrives.
+ * An internal user writes to new external recipients, whose keys are found in OpenLDAP, on an HKP server and in a DNS
+ * zone that Unbound validates. OpenSSL and GnuPG read the results.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -54,7 +55,7 @@ let gateway: Gateway;
 const der = (pem: Buffer): Buffer => Buffer.from(pem.toString().replace(/-----[^-]+-----|\s/g, ''), 'base64');
 const portOf = (server: Server | TcpServer): number => (server.address() as AddressInfo).port;
 
-/** The revocation certificate that GnuPG makes with a key. */
+/** The revocation certificate that GnuPG generates with a key. */
 function revocationOf({ folder }: GnupgPartner): { fingerprint: string; armour: string } {
   const [name = ''] = readdirSync(join(folder, 'openpgp-revocs.d'));
   const text = readFileSync(join(folder, 'openpgp-revocs.d', name), 'utf8');
@@ -78,7 +79,7 @@ before(async () => {
   hkp = createServer(({ url = '' }, response) => {
     if (!url.includes('search=0x')) asked.push(url);
     const wanted = new URL(url, 'http://x').searchParams.get('search') ?? '';
-    // As Hockeypuck serves a revoked key: not by address, and by fingerprint only the revocation.
+    // Serves a revoked key as Hockeypuck does: nothing by address, and only the revocation by fingerprint.
     const { fingerprint, armour } = revocationOf(revoker);
     if (wanted === `0x${fingerprint}`) return void response.end(armour);
     if (wanted === lena && isLimiting) return void response.writeHead(429, { 'retry-after': '1' }).end();
@@ -173,8 +174,8 @@ async function reasonsFor(recipient: string): Promise<string> {
   return JSON.stringify(mail.decision?.recipients.flatMap(({ reasons }) => reasons));
 }
 
-describe('the first mail to a partner whose key nobody here knows', () => {
-  it('is encrypted with the certificate that his directory has', async () => {
+describe('the first message to a recipient whose key is unknown', () => {
+  it("is encrypted with the certificate from the recipient's directory", async () => {
     await write(bob);
     const arrived = await gateway.arrival(bob);
     assert.match(authority.decrypted('bob', arrived.raw), /hello bob@partner\.example/);
@@ -188,7 +189,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     assert.match(detail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
   });
 
-  it('is encrypted with the OpenPGP key of a server that the operator believes', async () => {
+  it('is encrypted with the OpenPGP key from a server that the administrator trusts', async () => {
     await write(gina);
     const arrived = await gateway.arrival(gina);
     const armour =
@@ -196,7 +197,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     assert.match(openPgp.decrypt(armour).output, /hello gina@hkp\.example/);
   });
 
-  it('is encrypted with the certificate in his signed DNS zone', async () => {
+  it("is encrypted with the certificate from the recipient's signed DNS zone", async () => {
     await write(dora);
     const arrived = await gateway.arrival(dora);
     const opened = dane.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], arrived.raw);
@@ -215,7 +216,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     assert.equal(gateway.delivered.filter((mail) => mail.text.includes(lena)).length, 2);
   });
 
-  it('waits for a silent server, and is bounced with that reason when the wait is over', async () => {
+  it('waits for an unresponsive server, and is bounced with that reason after the timeout', async () => {
     await write('sam@silent.example');
     await waitsFor(/key lookup failed: Silent: no answer/);
     await gateway.stop();
@@ -227,7 +228,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     assert.match(await reasonsFor('sam@silent.example'), /key lookup failed: Silent: no answer/);
   });
 
-  it('asks nobody about addresses that are named as private, nor twice about the same', async () => {
+  it('causes no lookup for addresses marked as private, and no repeated lookup', async () => {
     asked = [];
     await write('paul@private.example');
     await gateway.arrival(alice, ({ text }) => text.includes('paul@private.example'));
@@ -240,8 +241,8 @@ describe('the first mail to a partner whose key nobody here knows', () => {
   });
 });
 
-describe('a partner whose OpenPGP key is in use', () => {
-  it('has revoked it: the gateway hears of it although nobody writes, and encrypts nothing to it', async () => {
+describe('an external user whose OpenPGP key is in use', () => {
+  it('revokes it: the gateway notices without any mail being sent, and stops encrypting to it', async () => {
     const good = revoker.run(['--armor', '--export', rita]);
     const file = { fileName: 'rita.asc', base64: good.toString('base64'), reason: 'compared' };
     const { entries } = await gateway.admin.change<ImportReport>('certificates.import', file);
@@ -261,7 +262,7 @@ describe('a partner whose OpenPGP key is in use', () => {
     assert.equal(code, 1);
   });
 
-  it('has revoked it, and an operator imports the revocation certificate', async () => {
+  it('revokes it, and an administrator imports the revocation certificate', async () => {
     const imported = async (partner: GnupgPartner) => {
       const file = { fileName: 'x.rev', base64: btoa(revocationOf(partner).armour), reason: 'by telephone' };
       return (await gateway.admin.change<ImportReport>('certificates.import', file)).entries[0];
@@ -283,7 +284,7 @@ describe('a partner whose OpenPGP key is in use', () => {
 });
 
 describe('the commands', () => {
-  it('add and remove a server, and take a key that one of them has', async () => {
+  it('add and remove a server, and import a key from one', async () => {
     const run = cli('--config', gateway.settingsFile);
     const server = `hkp://127.0.0.1:${portOf(hkp)}`;
     const why = ['--reason', 'test'];
@@ -306,7 +307,7 @@ describe('the commands', () => {
     assert.equal((await run('key-servers', 'add', 'ldap', ...why)).code, 2);
   });
 
-  it('read the people of the same directory for rules, after a look at what would change', async () => {
+  it('import users for rules from the same directory, after a preview', async () => {
     const run = cli('--config', gateway.settingsFile);
     const read = ['people', 'import-from', slapd.url, '--list', 'Partners'];
     assert.match(await good(run(...read)), /List Partners: 1 user .*1 new[\s\S]*Nothing has been changed/);
@@ -317,8 +318,8 @@ describe('the commands', () => {
   });
 });
 
-describe('a search by hand', () => {
-  it('shows what each server has, and imports what is chosen', async () => {
+describe('a manual search', () => {
+  it("shows each server's keys and imports the selected one", async () => {
     const findings = await gateway.admin.change<SourceFindings[]>('keySearch.find', { address: gina });
     const [found] = findings;
     assert.equal(found?.source, 'Key server');

@@ -1,5 +1,6 @@
 /**
- * The key server of a running gateway: a process of its own, which asks the gateway for each key.
+ * The key server of a running gateway: a separate process that requests each key from the gateway.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -29,7 +30,7 @@ before(async () => {
 after(() => gateway?.remove());
 
 describe('the key server of a gateway', () => {
-  it('is ready, and says so', async () => {
+  it('reports that it is ready', async () => {
     const state = async (): Promise<string | undefined> => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview', undefined);
       return status.processes.find(({ name }) => name === 'publish')?.state;
@@ -41,7 +42,7 @@ describe('the key server of a gateway', () => {
     );
   });
 
-  it('gives it as a directory, too', async () => {
+  it('also serves the key over LDAP', async () => {
     const asked = [
       '-x',
       '-LLL',
@@ -56,7 +57,7 @@ describe('the key server of a gateway', () => {
     assert.match(stdout, /^gpgMailbox: alice@example\.org$/m);
   });
 
-  it('gives a key of a person of ours, and nothing else', async () => {
+  it("serves an internal user's key, and nothing else", async () => {
     const directory = `${server}/.well-known/openpgpkey/example.org`;
     const key = await fetch(`${directory}/hu/${wkdName('alice')}?l=alice`);
     assert.deepEqual([key.status, key.headers.get('content-type')], [200, 'application/octet-stream']);

@@ -1,5 +1,7 @@
 /**
- * What SPF, DKIM, DMARC and ARC say of mail from outside: told to the own mail server, and sealed so that another program agrees.
+ * The SPF, DKIM, DMARC and ARC results for incoming mail are passed to the internal mail server, with a seal that an
+ * independent implementation verifies.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -79,7 +81,7 @@ async function comesIn(mail: Buffer, from = 'bob@partner.example'): Promise<stri
   return (await stage.gateway.arrival(alice, ({ text }) => text.includes(id))).text;
 }
 
-/** Of the gateway, unfolded: method → result. */
+/** The gateway's own results, by method. */
 function resultsIn(mail: string): Record<string, string> {
   const fields = [...mail.matchAll(/^Authentication-Results: ((?:.|\r\n[ \t])*)/gm)].map(
     ([, value = '']) => value,
@@ -93,8 +95,8 @@ function resultsIn(mail: string): Record<string, string> {
 
 const seal = (mail: string): string => arcVerdict(mail, stage.resolver.server).cv;
 
-describe('mail from outside', () => {
-  it('comes with what SPF, DKIM and DMARC say, sealed', async () => {
+describe('incoming mail', () => {
+  it('gets sealed SPF, DKIM and DMARC results', async () => {
     const mail = await comesIn(signedByDkimpy(mailOf('good'), partner));
     assert.deepEqual(resultsIn(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
     assert.equal(seal(mail), 'pass');
@@ -132,7 +134,7 @@ describe('mail from outside', () => {
     assert.deepEqual(copies.slice(1).map(seal), ['pass', 'pass']);
   });
 
-  it('is told when it is not by whom it says', async () => {
+  it('is flagged if its sender is forged', async () => {
     const mail = await comesIn(mailOf('bad', [], 'boss@list.example'), 'bob@partner.example');
     assert.deepEqual(resultsIn(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(mail, /^X-Doubtful: yes/m, 'the rule does not know it');
@@ -142,7 +144,7 @@ describe('mail from outside', () => {
     assert.equal(resultsIn(await comesIn(changed, 'x@nowhere.example')).dkim, 'fail');
   });
 
-  it('brings no results of its own in our name', async () => {
+  it('cannot bring its own results in our name', async () => {
     const forged = [
       'Authentication-Results: gateway.example.org; dkim=pass header.d=bank.example',
       'Authentication-Results: (a; (b)) "Gateway.Example.ORG" 1; dmarc=pass',
@@ -155,7 +157,7 @@ describe('mail from outside', () => {
     assert.equal(resultsIn(mail).dkim, 'none');
   });
 
-  it('has a chain of seals that goes on, or is marked as broken', async () => {
+  it('has its ARC chain extended, or marked as broken', async () => {
     const passed = ['Authentication-Results: mx.list.example; dkim=pass header.d=partner.example'];
     const chained = sealedByDkimpy(mailOf('chained', passed), list, 'mx.list.example');
     const mail = await comesIn(chained);
@@ -214,7 +216,7 @@ describe('a message that cannot be delivered', () => {
     );
   });
 
-  it('returns in full to a user who asks for that, unless it was to be encrypted for anybody', async () => {
+  it('is returned in full to a user who asks for that, unless it was to be encrypted for anybody', async () => {
     await publishRules(stage.gateway, [
       {
         name: 'secret',

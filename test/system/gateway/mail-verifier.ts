@@ -1,4 +1,7 @@
-/** Another program that makes and checks DKIM signatures and ARC seals: dkimpy of Debian, with the DNS server of the test. */
+/**
+ * An independent implementation that creates and verifies DKIM signatures and ARC seals: Debian's dkimpy, using the
+ * test's DNS server.
+ */
 import { spawnSync } from 'node:child_process';
 
 const SCRIPT = `
@@ -41,7 +44,7 @@ function run(task: Readonly<Record<string, string>>, mail: Uint8Array): Buffer {
   return done.stdout;
 }
 
-/** For each DKIM-Signature from the top: whether it is good. */
+/** Whether each DKIM-Signature is valid, from the top. */
 export const dkimVerdicts = (mail: string, server: string): boolean[] =>
   JSON.parse(run({ do: 'verify', server }, Buffer.from(mail, 'latin1')).toString());
 
@@ -58,6 +61,6 @@ export interface ForeignSigner {
 export const signedByDkimpy = (mail: Buffer, signer: ForeignSigner): Buffer =>
   run({ do: 'sign', server: '127.0.0.1:1', ...signer }, mail);
 
-/** `name`: whose results are sealed; the mail has them. */
+/** `name` identifies the authentication results to seal, which must already be in the message. */
 export const sealedByDkimpy = (mail: Buffer, signer: ForeignSigner, name: string): Buffer =>
   run({ do: 'seal', server: '127.0.0.1:1', name, ...signer }, mail);

@@ -1,5 +1,7 @@
 /**
- * A gateway under watch: a real rsyslog takes its log lines and alarms, promtool reads its metrics, and an alarm reaches three channels.
+ * Monitoring a gateway: a real rsyslog receives its log lines and alerts, promtool checks its metrics, and an alert
+ * reaches three channels.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -66,7 +68,7 @@ after(async () => {
   await gateway?.remove();
 });
 
-it('says that it has no mail domain, and passes mail while its log server is away', async () => {
+it('alerts that it has no mail domain, and relays mail while its log server is down', async () => {
   const { status } = await gateway.admin.query<{ status: { hasMailDomain: boolean } }>('status.overview');
   assert.equal(status.hasMailDomain, false);
   await addOurDomain(gateway, 'example.org');
@@ -76,7 +78,7 @@ it('says that it has no mail domain, and passes mail while its log server is awa
   await gateway.arrival(ANNA);
 });
 
-it('tells of that by mail and by a signed webhook', async () => {
+it('sends that alert by email and by a signed webhook', async () => {
   const file = join(gateway.folder, 'secret');
   writeFileSync(file, `${SECRET}\n`);
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;
@@ -94,7 +96,7 @@ it('tells of that by mail and by a signed webhook', async () => {
   assert.match(await metrics(), /^sealgate_alarms\{code="syslog-away",severity="amber"\} 1$/m);
 });
 
-it('sends the lines that waited, with ids that join, and tells the end of the alarm', async () => {
+it('sends the buffered log lines with correlating IDs, and reports that the alert has cleared', async () => {
   await logs.start();
   for (const step of ['received', 'decided', 'delivered'])
     assert.equal((await logs.message(spoolId, `"mail ${step}"`)).priority, 'mail.info');
@@ -125,7 +127,7 @@ it('sends a test to syslog', async () => {
   assert.deepEqual([id, priority], ['alarm', 'mail.notice']);
 });
 
-it('counts the mail in metrics that promtool accepts, and in the plots', async () => {
+it('counts the message in metrics that promtool accepts, and in the charts', async () => {
   const all = await metrics();
   promtool(['check', 'metrics'], all);
   assert.match(all, /^sealgate_mails_total\{direction="incoming",protection="clear",outcome="passed"\} 1$/m);
@@ -140,7 +142,7 @@ it('counts the mail in metrics that promtool accepts, and in the plots', async (
   assert.ok(rows.some(({ queueAgeMs }) => queueAgeMs === 0));
 });
 
-it('has every metric that the board and the alert rules ask for, in queries that parse', async () => {
+it('has every metric that the dashboard and the alert rules use, and their queries parse', async () => {
   const rulesFile = 'docs/examples/prometheus-alerts.yaml';
   const board = JSON.parse(readFileSync('docs/examples/grafana-board.json', 'utf8')) as {
     panels: { targets: { expr: string }[] }[];
@@ -164,7 +166,7 @@ it('has every metric that the board and the alert rules ask for, in queries that
   );
 });
 
-it('has no secret in a log line, and none of the webhook on disk', () => {
+it('logs no secrets, and does not store the webhook secret in plain text', () => {
   const secrets = new RegExp(`canary|${SECRET.slice(6, 26)}`);
   const password = /password (\S+) \(shown/.exec(gateway.output())?.[1];
   const heard = JSON.stringify(logs.heard());

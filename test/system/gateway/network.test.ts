@@ -1,5 +1,6 @@
 /**
- * The network of an appliance, changed through a running gateway: it stays only when somebody keeps it.
+ * Changing an appliance's network through a running gateway. A change persists only if it is confirmed.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -77,7 +78,7 @@ describe('the network of an appliance', {
     await gateway?.remove();
   });
 
-  it('takes names and addresses only, whatever the gateway has checked, and nothing that it could not undo', async () => {
+  it("accepts only names and addresses, regardless of the gateway's own validation, and nothing that it cannot revert", async () => {
     const wrong: [object, RegExp][] = [
       [{ hostname: 'two\nlines' }, /hostname/],
       [{ hostname: '--file' }, /hostname/],
@@ -99,7 +100,7 @@ describe('the network of an appliance', {
     assert.equal((await view()).trial, null);
   });
 
-  it('undoes a change that nobody keeps', async () => {
+  it('reverts an unconfirmed change', async () => {
     const { id } = await tried(
       { interfaces: [moved, { ...moved, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
       1,
@@ -111,7 +112,7 @@ describe('the network of an appliance', {
     await assert.rejects(gateway.admin.change('network.keep', { id }), /no longer awaiting confirmation/);
   });
 
-  it('undoes a change at the start after a power cut', async () => {
+  it('reverts a change at startup after a power cut', async () => {
     await tried({
       hostname: 'new-name',
       interfaces: [moved],
@@ -130,7 +131,7 @@ describe('the network of an appliance', {
     assert.equal(fileOf('etc/resolv.conf'), 'nameserver 192.0.2.53\n');
   });
 
-  it('keeps a change that is confirmed, and has all of it in the log', async () => {
+  it('keeps a confirmed change, and records every step in the log', async () => {
     const link = [
       '--interface',
       'lan0',

@@ -1,6 +1,7 @@
 /**
- * What rules do beside protecting a mail, as a receiving mail server sees it: copies for others, notices, keys, delivery
- * reports in a house's own words; and two gateways that alert each other.
+ * What rules do besides protecting a message, as seen by a receiving mail server: additional copies, notices, keys and
+ * customised delivery reports; and two gateways that alert each other.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -102,7 +103,7 @@ const about =
 const textOf = ({ raw }: CapturedMail): string => readByPython([raw])[0]?.texts.join() ?? '';
 
 describe('a rule with several passes and notices', () => {
-  it('is seen by everybody whom it names, each as the rule says', async () => {
+  it('reaches everyone whom it names, in the form that it specifies', async () => {
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('offer one') });
     assert.match((await gateway.arrival(archive, about('offer one'))).text, /the secret text/);
     assert.match((await gateway.arrival(bob, about('offer one'))).text, /enveloped-data/);
@@ -117,7 +118,7 @@ describe('a rule with several passes and notices', () => {
     assert.ok(!alerted.text.includes('offer one') && !alerted.text.includes('secret'));
   });
 
-  it('tells nobody who wants no reports (NOTIFY=NEVER), and answers no program', async () => {
+  it('sends no notice to a sender with NOTIFY=NEVER, and does not reply to automatic mail', async () => {
     const quiet = mailOf('quiet offer');
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: quiet, never: true });
     const automatic = mailOf('automatic offer').replace(
@@ -131,7 +132,7 @@ describe('a rule with several passes and notices', () => {
     assert.ok(!notices.some((mail) => about('quiet offer')(mail) || about('automatic offer')(mail)));
   });
 
-  it('holds, and tells its sender when it goes on; nobody is alerted twice', async () => {
+  it('quarantines, notifies the sender on release, and alerts nobody twice', async () => {
     await submit(gateway.insidePort, { from: alice, to: ['eve@else.example'], mail: mailOf('large plan') });
     const waits = await gateway.arrival(alice, about('large plan'));
     assert.match(textOf(waits), /Not sent yet/);
@@ -149,8 +150,8 @@ describe('a rule with several passes and notices', () => {
   });
 });
 
-describe('mail from outside', () => {
-  it('is moved to others, opened for ours and never in clear for strangers', async () => {
+describe('incoming mail', () => {
+  it('is redirected, decrypted for internal users but never for external ones', async () => {
     partner.file('dan.txt', 'Content-Type: text/plain\r\n\r\nfor dan\r\n');
     await submit(gateway.outsidePort, {
       from: bob,
@@ -162,7 +163,7 @@ describe('mail from outside', () => {
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('dan@example.org')));
   });
 
-  it('has the result of the check in its text, and no false one', async () => {
+  it('has the verification result in its body, and no forged one', async () => {
     const forged = 'V\u0430lid signature of the sender: ceo@example.org'; // With a Cyrillic letter.
     const mail = mailOf('forged', bob, carol, forged).replace(
       'Subject:',
@@ -204,7 +205,7 @@ describe('mail from outside', () => {
 });
 
 describe('delivery reports', () => {
-  it('are written in the words of the mail domain, which are checked', async () => {
+  it("use the mail domain's custom texts, which are validated", async () => {
     const template: NoticeTemplate = noticeTemplateSchema.parse({
       en: { delayed: { subject: 'Please wait: {subject}', text: 'Ours is late for\n{recipients}\n{b}old' } },
     });
@@ -222,7 +223,7 @@ describe('delivery reports', () => {
 });
 
 describe('two gateways that alert and acknowledge each other', () => {
-  it('end with the first notice', async () => {
+  it('stop after the first notice', async () => {
     const other = await runGateway();
     try {
       await other.admin.change('people.addDomain', { domain: 'partner.example', reason: 'test' });
@@ -232,13 +233,13 @@ describe('two gateways that alert and acknowledge each other', () => {
       ];
       await publish(gateway, told(far));
       await publish(other, told(soc));
-      // Each gets from the other what left for it.
+      // Carries each gateway's outgoing mail to the other.
       const carried = new Set<CapturedMail>();
       const carry = async (from: Gateway, to: Gateway, domain: string): Promise<void> => {
         for (const mail of from.delivered) {
           const recipients = mail.recipients.filter((address) => address.endsWith(domain));
           if (carried.has(mail) || recipients.length === 0) continue;
-          // A new gateway refuses its own domain until it has heard of it.
+          // A new gateway rejects mail for its own domain until the listener has learnt of it.
           const sent = submit(to.outsidePort, { from: mail.sender, to: recipients, mail: mail.text });
           if (await sent.catch(() => null)) carried.add(mail);
         }
@@ -268,7 +269,7 @@ describe('two gateways that alert and acknowledge each other', () => {
       await hear('ring two');
       rounds = 3;
       await hear('ring three');
-      // Three mails, three alerts each way: none about an alert.
+      // Three messages and three alerts in each direction, with no alert about an alert.
       assert.equal(alertsAt(gateway, soc), 3);
       const first = other.delivered.filter(({ recipients }) => recipients.includes(far));
       assert.ok(first.length <= 3, `${first.length} alerts`);

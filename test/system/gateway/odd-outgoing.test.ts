@@ -1,6 +1,6 @@
 /**
- * Mails that scripts and old programs write wrongly, to partners with OpenSSL and GnuPG: decrypted, verified and read by
- * programs that share no code with Sealgate, each shows its text.
+ * Malformed messages from scripts and legacy programs, sent to OpenSSL and GnuPG recipients. Each must show its text
+ * when it is decrypted, verified and parsed by programs that share no code with Sealgate.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -51,7 +51,7 @@ const MAILS = [
   },
 ]; // biome-ignore format: a table
 
-/** What the partner decrypts; a signature stays in it. */
+/** Decrypts as the recipient, leaving any signature in place. */
 const DECRYPT = {
   [bob]: (raw: Buffer): Buffer => {
     openssl.file('in.eml', raw);
@@ -74,8 +74,8 @@ const DECRYPT = {
   },
 };
 
-describe('a mail that was written wrongly', () => {
-  it('reaches partners with its text and subject', async () => {
+describe('a malformed message', () => {
+  it('reaches external recipients with its text and subject', async () => {
     const opened: Buffer[] = [];
     const wanted: (typeof MAILS)[number][] = [];
     for (const [to, decrypt] of Object.entries(DECRYPT)) {

@@ -1,5 +1,6 @@
 /**
- * A data folder has one owner: whoever comes second is refused and told who was first, and mail goes on.
+ * A data folder has one owner. A second one is refused and told who the first is, while mail keeps flowing.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -19,7 +20,7 @@ import { until } from '../../support/gateway/until.ts';
 import { webClient } from '../../support/node/admin/server/web-client.ts';
 import { PROGRAM } from '../../support/program.ts';
 
-const MEND_MS = 60_000; // Of a busy machine; it takes a second or two.
+const MEND_MS = 60_000; // Allows for a busy machine; it normally takes a second or two.
 
 describe('a data folder with a running gateway', () => {
   let gateway: Gateway;
@@ -31,7 +32,7 @@ describe('a data folder with a running gateway', () => {
     spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8', timeout: 60_000 });
   const processes = () => childrenOf(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
   const pidOf = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
-  /** One mail more gets through, and nobody had to be started again for it. */
+  /** Asserts that another message gets through without any process having restarted. */
   const mailGoesOn = async (): Promise<void> => {
     const to = `ann-${++mails}@example.org`;
     const mail = `From: bob@example.net\r\nSubject: ${mails}\r\n\r\nHello.\r\n`;
@@ -53,7 +54,7 @@ describe('a data folder with a running gateway', () => {
     await new Promise<void>((resolve) => holder.listen(webPort, '127.0.0.1', resolve));
     const settings = { portal: { port: portalPort }, web: { port: webPort } };
     gateway = await runGateway(settings, undefined, (root) => {
-      // The page's port is free only after the page was started in vain.
+      // Free the admin port only after a start has failed on it.
       const looking = setInterval(() => {
         const pid = lastHolder(root, 'web')?.pid;
         first ??= pid;
@@ -67,7 +68,7 @@ describe('a data folder with a running gateway', () => {
   });
   after(() => gateway.remove());
 
-  it('has shown the first password once the page could be served, and it is the right one', async () => {
+  it('printed the correct initial password once the admin UI could be served', async () => {
     const shown = [...gateway.output().matchAll(/First sign-in: name (\S+), password (\S+)/g)];
     assert.equal(shown.length, 1, gateway.output());
     const [, name = '', password = ''] = shown[0] ?? [];
@@ -75,7 +76,7 @@ describe('a data folder with a running gateway', () => {
     assert.deepEqual(answer.data, { kind: 'signed-in', name });
   });
 
-  it('refuses a second start, and every second process, by the name of the first', async () => {
+  it('refuses a second start, and a second instance of any process, naming the first', async () => {
     const before = processes();
     const supervisor = gateway.process().pid;
     const start = sealgate('start', '--config', gateway.settingsFile);
@@ -91,14 +92,14 @@ describe('a data folder with a running gateway', () => {
     await mailGoesOn();
   });
 
-  it('takes “sealgate keys” for the command that lists keys', async () => {
+  it('treats “sealgate keys” as the command that lists keys', async () => {
     const before = processes();
     const made = sealgate('keys', 'create', 'ann@example.org', '--config', gateway.settingsFile);
     assert.equal(made.status, 0, made.stderr);
     const list = sealgate('keys', '--config', gateway.settingsFile);
     assert.equal(list.status, 0, list.stderr);
     assert.match(list.stdout, /ann@example\.org/);
-    // As a unit of systemd it is the process.
+    // Under systemd, the same command starts the process.
     const unit = 'export SYSTEMD_EXEC_PID=$$; exec "$0" node/main.ts keys --config "$1"';
     const second = spawnSync('/bin/sh', ['-c', unit, process.execPath, gateway.settingsFile], {
       encoding: 'utf8',
@@ -117,7 +118,7 @@ describe('a data folder with a running gateway', () => {
     rmSync(copy, { recursive: true });
   });
 
-  it('has its sockets back when somebody removed them, without a restart', async () => {
+  it('recreates its sockets without a restart if they are removed', async () => {
     const before = processes();
     const { keysSocket, ledgerSocket, fetchSocket, webSocket } = gateway.layout;
     const sockets = [keysSocket, `${keysSocket}.token`, ledgerSocket, fetchSocket, webSocket];
@@ -131,10 +132,10 @@ describe('a data folder with a running gateway', () => {
     await mailGoesOn();
   });
 
-  it('raises an alarm for each process that is dead, even when another program has its port', async () => {
+  it('raises an alert for each dead process, even if another program has taken its port', async () => {
     const held = pidOf('portal');
     const settings = readFileSync(gateway.settingsFile, 'utf8');
-    // The portal that is started next cannot read its settings, so it stays away until they are mended.
+    // The restarted portal cannot read its settings, so it stays down until they are fixed.
     writeFileSync(gateway.settingsFile, `${settings}\nnonsense: true\n`);
     process.kill(held, 'SIGKILL');
     process.kill(pidOf('fetch'), 'SIGKILL');
@@ -170,12 +171,12 @@ describe('a data folder with a running gateway', () => {
     );
   });
 
-  it('starts again after a kill, while old processes still end, and with any reused process id', async () => {
+  it('starts again after a kill, even while old processes are exiting or a process ID has been reused', async () => {
     const old = processes().map(({ pid }) => pid);
     await gateway.stop('SIGKILL');
     for (const name of ['start', 'keys']) {
       const path = join(gateway.layout.owners, `${name}.json`);
-      // Whoever has this id now is somebody else.
+      // This process ID now belongs to another process.
       writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), pid: process.pid }));
     }
     await gateway.start();

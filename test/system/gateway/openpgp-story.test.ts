@@ -1,6 +1,4 @@
-/**
- * OpenPGP end to end through the running gateway, with the real GnuPG as the partner.
- */
+/** OpenPGP end to end through a running gateway, with the real GnuPG as the external user. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,8 +49,8 @@ const armourIn = (text: string): string => {
   return found[0];
 };
 
-describe('a mail to a partner with an OpenPGP key', () => {
-  it('leaves signed and encrypted, and GnuPG reads and verifies it', async () => {
+describe('a message to an external user with an OpenPGP key', () => {
+  it('is signed and encrypted, and GnuPG decrypts and verifies it', async () => {
     const mail = mailOf(
       'pgp-out',
       alice,
@@ -69,11 +67,11 @@ describe('a mail to a partner with an OpenPGP key', () => {
   });
 });
 
-describe('a mail from a partner by OpenPGP', () => {
+describe('an incoming OpenPGP message', () => {
   const statusOf = (text: string): string =>
     /X-Sealgate-Status: [\s\S]*?status=([a-z-]+)/.exec(text)?.[1] ?? 'none';
 
-  it('is opened and verified (PGP/MIME)', async () => {
+  it('is decrypted and verified (PGP/MIME)', async () => {
     const inner = 'Content-Type: text/plain\r\n\r\nan answer by PGP/MIME\r\n';
     const armour = partner
       .run(['--armor', '--sign', '--encrypt', '--recipient', alice], inner)
@@ -92,7 +90,7 @@ describe('a mail from a partner by OpenPGP', () => {
     assert.equal(statusOf(arrived.text), 'decrypted-verified');
   });
 
-  it('is opened inline', async () => {
+  it('is decrypted (inline)', async () => {
     const armour = partner
       .run(['--armor', '--sign', '--encrypt', '--recipient', alice], 'inline answer\n')
       .toString();
@@ -107,7 +105,7 @@ describe('a mail from a partner by OpenPGP', () => {
     assert.equal(statusOf(arrived.text), 'decrypted-verified');
   });
 
-  it('is not green when the signature is of someone else than the sender', async () => {
+  it('is not shown as verified if the signer is not the sender', async () => {
     const inner = 'Content-Type: text/plain\r\n\r\nI am the director\r\n';
     const armour = partner
       .run(['--armor', '--sign', '--encrypt', '--recipient', alice], inner)
@@ -122,7 +120,7 @@ describe('a mail from a partner by OpenPGP', () => {
     assert.match(statusOf(arrived.text), /^decrypted-(?!verified)/);
   });
 
-  it('without integrity protection it is never released (EFAIL)', async () => {
+  it('is never decrypted without integrity protection (EFAIL)', async () => {
     const message = partner.withoutIntegrity(alice, 'Content-Type: text/plain\r\n\r\nold plaintext\r\n');
     writeFileSync(join(partner.folder, 'old.asc'), message);
     const parts = `--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${message.toString().replace(/\r?\n/g, '\r\n')}\r\n--b--\r\n`;

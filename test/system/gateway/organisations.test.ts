@@ -1,6 +1,7 @@
 /**
- * A hospital and a town hall share one gateway: each has its own domains, rules and operators, and nothing of the other can be
- * seen or decided.
+ * A hospital and a town hall share one gateway. Each has its own domains, rules and administrators, and can neither see
+ * nor control anything of the other's.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +22,7 @@ const secretary = 'secretary@town.example';
 const TRACED_MS = 60_000;
 
 let gateway: Gateway;
-/** Operators with every role, each of one organisation. */
+/** Administrators with every role, each limited to one organisation. */
 let hospital: AdminClient;
 let town: AdminClient;
 
@@ -86,12 +87,12 @@ after(() => gateway?.remove());
 const storyOf = async (admin: AdminClient, subject: string) => {
   const { rows } = await admin.query<MailPage>('mails.list', {});
   const stories: MailStory[] = [];
-  // One after the other: many sign-ins at once are taken for guesses.
+  // Sequentially, because many concurrent sign-ins are throttled as password guessing.
   for (const { spoolId } of rows) stories.push(await admin.query<MailStory>('mails.get', { spoolId }));
   return stories.flatMap(({ mail: one }) => (one?.messageId === `<${subject}@test>` ? [one] : []));
 };
 
-/** Until the trace of the mail is there with its decision. */
+/** Waits until the message's trace includes its decision. */
 async function decided(admin: AdminClient, subject: string, count = 1) {
   let found: Awaited<ReturnType<typeof storyOf>> = [];
   await until(
@@ -106,7 +107,7 @@ async function decided(admin: AdminClient, subject: string, count = 1) {
 }
 
 describe('two organisations on one gateway', () => {
-  it('have rules of their own, and an operator of one publishes none for the other', async () => {
+  it('have their own rules, and an administrator of one cannot publish rules for the other', async () => {
     await publish(hospital, [outgoing('hospital out'), marked('hospital in', 'X-Hospital')]);
     await publish(town, [
       { ...outgoing('held'), when: { subjectContains: 'held' }, passes: [{ actions: [{ do: 'hold' }] }] },
@@ -127,7 +128,7 @@ describe('two organisations on one gateway', () => {
     );
   });
 
-  it('each decide about their own recipient of a mail to both, and see no more of it', async () => {
+  it('each decide for their own recipient of a message to both, and see only that part', async () => {
     const to = [nurse, clerk];
     await submit(gateway.outsidePort, { from: stranger, to, mail: mail(stranger, to.join(', '), 'both') });
     const atHospital = await gateway.arrival(nurse);
@@ -148,13 +149,13 @@ describe('two organisations on one gateway', () => {
     assert.deepEqual(found.rows, [], 'a search tells nothing about who else got it');
   });
 
-  it('write to each other as to any partner: signed by one, opened and checked by the rules of the other', async () => {
+  it('treat each other as external: one signs, and the other decrypts and verifies under its own rules', async () => {
     await submit(gateway.insidePort, { from: nurse, to: [mayor], mail: mail(nurse, mayor, 'neighbours') });
     const arrived = await gateway.arrival(mayor);
     assert.match(arrived.text, /^X-Town: yes\r$/m);
     assert.match(arrived.text, /signature=valid; encryption=none;/);
     assert.match(arrived.text, /hello/);
-    // Once the mayor has a key, it is encrypted on its way, too.
+    // Once the mayor has a key, the message is also encrypted in transit.
     await town.change('certificates.createKeys', { address: mayor, technology: 'smime', reason: 'test' });
     await submit(gateway.insidePort, { from: nurse, to: [mayor], mail: mail(nurse, mayor, 'encrypted') });
     const second = await gateway.arrival(mayor, ({ text }) => text.includes('<encrypted@test>'));
@@ -164,14 +165,14 @@ describe('two organisations on one gateway', () => {
     assert.equal(theirs?.decision?.recipients[0]?.rule, 'hospital out');
   });
 
-  it('never sign for each other: not even an assistant who writes on behalf of somebody there', async () => {
+  it("never sign for each other, even if an assistant writes on behalf of the other's user", async () => {
     const text = mail(mayor, secretary, 'on behalf').replace('\r\n', `\r\nSender: ${nurse}\r\n`);
     await submit(gateway.insidePort, { from: nurse, to: [clerk], mail: text });
     const arrived = await gateway.arrival(clerk, (one) => one.text.includes('<on-behalf@test>'));
     assert.doesNotMatch(arrived.text, /signature=valid|multipart\/signed/);
   });
 
-  it('get notices from their own domain, not from one that names the other', async () => {
+  it('get notices from their own domain, not from one that reveals the other', async () => {
     await submit(gateway.insidePort, {
       from: clerk,
       to: ['nobody@elsewhere.example'],
@@ -181,7 +182,7 @@ describe('two organisations on one gateway', () => {
     assert.match(report.text, /^From: .*<MAILER-DAEMON@town\.example>\r$/m);
   });
 
-  it('find nothing of the other: no mail, held mail, person, certificate, domain or log entry', async () => {
+  it("cannot find the other's messages, quarantine, users, certificates, domains or log entries", async () => {
     await submit(gateway.outsidePort, {
       from: stranger,
       to: [secretary],
@@ -232,7 +233,7 @@ describe('two organisations on one gateway', () => {
     );
   });
 
-  it('begin with the rules of a new gateway, not with those of another one', async () => {
+  it("start with the default rules, not with another organisation's", async () => {
     const archive = 'archive@hospital.example';
     const copied = {
       name: 'All',

@@ -1,5 +1,6 @@
 /**
- * A person's certificate from another authority, which is run by the real OpenSSL: by file, and by EST.
+ * User certificates from an external CA run by the real OpenSSL, by CSR and by EST.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -40,7 +41,7 @@ const imported = (file: Buffer) =>
     reason: 'test',
   });
 
-/** Who signed the next mail of this sender, as `openssl` reads it; `root`: PEM. */
+/** The signer of this sender's next message, according to `openssl`. `root` is in PEM. */
 async function signerOf(from: string, subject: string, root: Buffer): Promise<string> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [bob], mail });
@@ -54,8 +55,8 @@ async function signerOf(from: string, subject: string, root: Buffer): Promise<st
   return partner.run(['x509', '-in', 'signer.pem', '-noout', '-issuer', '-email']).toString();
 }
 
-describe('a certificate from another authority', () => {
-  it('is asked for with a request that names the address', async () => {
+describe('a certificate from an external CA', () => {
+  it('is requested with a CSR that names the address', async () => {
     const request = { address: alice, reason: 'a public certificate' };
     const { pem } = await gateway.admin.change<{ pem: string }>('authorities.requestForPerson', request);
     partner.file('alice.csr', pem);
@@ -63,7 +64,7 @@ describe('a certificate from another authority', () => {
     assert.match(shown, /email:alice@example.org/);
   });
 
-  it('signs the next mail', async () => {
+  it('signs the next message', async () => {
     const root = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'ca.key', '-out', 'ca.pem'];
     partner.run([...root, '-subj', '/CN=Public CA', '-days', '30']);
     const sign = ['x509', '-req', '-in', 'alice.csr', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial'];
@@ -78,12 +79,12 @@ describe('a certificate from another authority', () => {
   });
 });
 
-describe('an authority that issues by itself', () => {
+describe('a CA that issues automatically', () => {
   const cora = 'cora@example.org';
   const request = () =>
     gateway.admin.change<IssuerOutcome>('issuers.request', { address: cora, reason: 'contracts' });
 
-  it('is connected by an operator, with a password that no export shows', async () => {
+  it('is connected by an administrator, with a password that no export reveals', async () => {
     await assert.rejects(request(), /No external CA is configured/);
     const { url, trust } = server;
     const { name: user, password } = EST_USER;
@@ -110,7 +111,7 @@ describe('an authority that issues by itself', () => {
     assert.ok(!stored.includes(password));
   });
 
-  it('gives a person the certificate that signs the next mail', async () => {
+  it('issues a user the certificate that signs the next message', async () => {
     const outcome = await request();
     assert.equal(outcome.kind, 'issued', JSON.stringify(outcome));
     assert.match(await signerOf(cora, 'by-est', server.root), /O = Est Ltd, CN = Issuing\ncora@example.org/);
@@ -118,7 +119,7 @@ describe('an authority that issues by itself', () => {
     assert.deepEqual(row?.problems, []);
   });
 
-  it('gives one to who signs already, without anybody asking', async () => {
+  it('automatically issues one to a user who already signs', async () => {
     const issued = async () => (await gateway.admin.query<IssuerRow[]>('issuers.list'))[0]?.issued;
     await until(
       async () => (await issued()) === 2,
@@ -128,7 +129,7 @@ describe('an authority that issues by itself', () => {
     assert.match(await signerOf(alice, 'by-itself', server.root), /CN = Issuing\nalice@example.org/);
   });
 
-  it('issues no longer when it is disconnected', async () => {
+  it('stops issuing when it is disconnected', async () => {
     await gateway.admin.change('issuers.remove', { domain: 'example.org', reason: 'too slow' });
     await assert.rejects(request(), /No external CA is configured/);
   });

@@ -1,9 +1,10 @@
 /**
- * A machine for tests of the network: network, host name and mounts of its own (namespaces), its files below a scratch folder,
- * and a real systemd-networkd. Nothing of the machine that runs the test is changed.
+ * A sandbox for network tests, with its own network, host name and mount namespaces, its files in a scratch folder, and
+ * a real systemd-networkd. The host is not modified.
  *
- * systemd itself cannot run there. A script stands in for `systemctl`: it restarts that networkd, and only notes other
- * services. So no test shows that timesyncd or resolved take their files; timesyncd would set the real clock.
+ * systemd itself cannot run there, so a script stands in for `systemctl`: it restarts that networkd and only records
+ * requests for other services. No test therefore shows that timesyncd or resolved accept their files; timesyncd would
+ * set the real clock.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -18,7 +19,7 @@ import { PROGRAM } from '../../support/program.ts';
 const WAIT_MS = 120_000;
 const NAMESPACES = ['--net', '--uts', '--mount'];
 
-/** Only root may make namespaces, and not in every container. */
+/** Only root can create namespaces, and not in every container. */
 export const mayHaveOwnNetwork = (): boolean =>
   process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
 
@@ -48,16 +49,16 @@ echo $! > ${root}/networkd.pid
 export interface OwnNetwork {
   readonly root: string;
   readonly socket: string;
-  /** Runs a program there. */
+  /** Runs a program in the sandbox. */
   run(...words: string[]): string;
-  /** Starts `sealgate network serve` there. */
+  /** Starts `sealgate network serve` in the sandbox. */
   serve(): Promise<void>;
-  /** As a power cut ends it. */
+  /** Simulates a power cut. */
   kill(): Promise<void>;
   remove(): Promise<void>;
 }
 
-/** lan0 is 192.0.2.10/24 by networkd; spare0 has no address; other0 has one that networkd does not know of. */
+/** networkd gives lan0 192.0.2.10/24; spare0 has no address; other0 has one that networkd does not manage. */
 export async function ownNetwork(): Promise<OwnNetwork> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-machine-'));
   const files = {

@@ -1,6 +1,7 @@
 /**
- * STARTTLS and HTTPS without a PEM file: certificates of the own authority, verified by OpenSSL, their
- * keys nobody's but the server's, replaced after a revocation.
+ * STARTTLS and HTTPS without a PEM file. The internal CA issues the certificates, OpenSSL verifies them, only the
+ * server can read their keys, and they are replaced after a revocation.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -25,7 +26,7 @@ const HOST = 'gateway.example.org';
 const SOON_MS = 30_000;
 let gateway: Gateway;
 let root: string;
-/** Of the key server. */
+/** The key server's port. */
 let port: number;
 let ldapPort: number;
 let ldapsPort: number;
@@ -42,7 +43,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-/** What `openssl s_client` says after a verified handshake; null while STARTTLS is not offered. */
+/** The output of `openssl s_client` after a verified handshake; null while STARTTLS is not offered. */
 async function handshake(port: number, starttls: 'smtp' | 'ldap' | null = 'smtp'): Promise<string | null> {
   const options = [
     '-verify_return_error',
@@ -82,7 +83,7 @@ async function offered(port: number): Promise<string> {
 const serverCertificate = (folder: string): X509Certificate =>
   new X509Certificate(readFileSync(certificatePath(folder)));
 
-it('the key server has one for HTTPS and for its directory, too', async () => {
+it('the key server also has a certificate for HTTPS and LDAP', async () => {
   const listeners = [
     [port, null],
     [ldapPort, 'ldap'],
@@ -98,7 +99,7 @@ it('the key server has one for HTTPS and for its directory, too', async () => {
   }
 });
 
-describe('STARTTLS with a certificate of the own authority', () => {
+describe('STARTTLS with a certificate from the internal CA', () => {
   it('is offered on every listener, and OpenSSL verifies it up to our root', async () => {
     for (const port of [gateway.insidePort, gateway.outsidePort]) {
       assert.match(await offered(port), /Verification: OK|Verify return code: 0 \(ok\)/);
@@ -106,7 +107,7 @@ describe('STARTTLS with a certificate of the own authority', () => {
     assert.equal(serverCertificate(gateway.layout.receiveTls).checkHost('other.example.org'), undefined);
   });
 
-  it('carries a mail', async () => {
+  it('carries a message', async () => {
     const connection = new SMTPConnection({
       host: '127.0.0.1',
       port: gateway.outsidePort,
@@ -128,7 +129,7 @@ describe('STARTTLS with a certificate of the own authority', () => {
     assert.match(arrived.text, /with ESMTPS id/);
   });
 
-  it('has a key that is nobody else’s to read, and stands in the log', async () => {
+  it('has a key that no other process can read, and is recorded in the log', async () => {
     assert.equal(statSync(keyPath(gateway.layout.receiveTls)).mode & 0o777, 0o600);
     const certificate = serverCertificate(gateway.layout.receiveTls);
     const key = createPublicKey(readFileSync(keyPath(gateway.layout.receiveTls)));
@@ -138,7 +139,7 @@ describe('STARTTLS with a certificate of the own authority', () => {
     assert.deepEqual([known.kind, known.origin, known.usage], ['own', 'own-ca', []]);
   });
 
-  it('stays the same over a restart', async () => {
+  it('keeps its certificate across a restart', async () => {
     const before = serverCertificate(gateway.layout.receiveTls);
     await gateway.stop();
     await gateway.start();
@@ -146,7 +147,7 @@ describe('STARTTLS with a certificate of the own authority', () => {
     assert.equal(serverCertificate(gateway.layout.receiveTls).fingerprint256, before.fingerprint256);
   });
 
-  it('is replaced, key and all, when the certificate is revoked', async () => {
+  it('gets a new certificate and key after a revocation', async () => {
     const before = serverCertificate(gateway.layout.receiveTls);
     const id = `smime/${before.fingerprint256.replaceAll(':', '').toLowerCase()}`;
     await gateway.admin.change('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
@@ -161,11 +162,11 @@ describe('STARTTLS with a certificate of the own authority', () => {
   });
 });
 
-/** A line of it, as s_client prints it. */
+/** One line of the certificate, as s_client prints it. */
 const pemBody = (certificate: X509Certificate): string => certificate.toString().split('\n')[5] ?? '';
 
-describe('the page', () => {
-  it('is served over HTTPS with a certificate of the own authority', async () => {
+describe('the admin UI', () => {
+  it('is served over HTTPS with a certificate from the internal CA', async () => {
     const { port } = new URL(gateway.webUrl);
     const status = await new Promise<number | undefined>((resolve, reject) => {
       const options = { ca: readFileSync(root), servername: HOST, headers: { host: HOST } };

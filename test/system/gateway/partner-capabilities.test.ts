@@ -1,6 +1,7 @@
 /**
- * What a partner's mail program announced is remembered and used: through the running gateway, read
- * by OpenSSL.
+ * The S/MIME capabilities that an external user's client announces are remembered and used. Runs through a gateway,
+ * with OpenSSL reading the results.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -57,7 +58,7 @@ after(async () => {
 
 const BODY = 'Content-Type: text/plain\r\n\r\nsigned by me\r\n';
 
-/** As a program of today would send it: Sealgate's own signer, whose capabilities have AES-GCM, OAEP and PSS. */
+/** Signs like a modern client, using Sealgate's own signer, which announces AES-GCM, OAEP and PSS. */
 async function signedByUs(partner: OpensslPartner, from: string, body = BODY): Promise<string> {
   const key = createPrivateKey(readFileSync(join(partner.folder, 'key.pem')));
   const der = partner.run(['x509', '-in', 'cert.pem', '-outform', 'der']);
@@ -89,7 +90,7 @@ function signedByOpenssl(partner: OpensslPartner): string {
 }
 
 let mails = 0;
-/** Sends a mail out and gives what arrived for the first recipient. */
+/** Sends an outgoing message and returns what the first recipient received. */
 async function mailTo(...to: string[]): Promise<CapturedMail> {
   const subject = `out-${++mails}`;
   const mail = `From: ${alice}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\n\r\nthe plan\r\n`;
@@ -135,16 +136,16 @@ function opened(partner: OpensslPartner, mail: CapturedMail): string {
   return partner.run(['cms', '-verify', '-noverify', '-in', 'signed.eml']).toString('latin1');
 }
 
-/** `openssl cms -cmsout -print` of a mail. */
+/** The output of `openssl cms -cmsout -print` for a message. */
 function structure(partner: OpensslPartner, name: string): string {
   return partner.run(['cms', '-cmsout', '-print', '-noout', '-in', name]).toString('latin1');
 }
 
-describe('capabilities of a partner', () => {
-  it('are not learnt from a signature that is not valid, nor for another sender', async () => {
+describe("an external user's capabilities", () => {
+  it('are not learnt from an invalid signature, or for another sender', async () => {
     await receive(carol.address, await signedByUs(carol, carol.address, BODY.replace('by me', 'by ME')));
     await receive(bob.address, await signedByUs(carol, bob.address));
-    // A valid one behind them: once it is learnt, the two before would have been, too.
+    // Send a valid one last: once it is learnt, the previous two would have been too.
     await receive(bob.address, signedByOpenssl(bob));
     await learns(bob, 'AES-256-CBC');
     assert.deepEqual((await detailOf(carol)).abilities[0]?.announced, []);
@@ -152,7 +153,7 @@ describe('capabilities of a partner', () => {
     assert.equal(await learntEvents(), 1);
   });
 
-  it('decide what is sent: AES-GCM, OAEP and PSS, which OpenSSL reads', async () => {
+  it('determine what is sent: AES-GCM, OAEP and PSS, which OpenSSL reads', async () => {
     assert.match((await mailTo(carol.address)).text, /smime-type=enveloped-data/);
     await receive(carol.address, await signedByUs(carol, carol.address));
     await learns(carol, 'AES-256-GCM');
@@ -163,7 +164,7 @@ describe('capabilities of a partner', () => {
     assert.match(structure(carol, 'signed.eml'), /rsassaPss/);
   });
 
-  it('grow the log only when they change', async () => {
+  it('are written to the log only when they change', async () => {
     const before = await learntEvents();
     for (let round = 0; round < 3; round++)
       await receive(carol.address, await signedByUs(carol, carol.address));
@@ -171,7 +172,7 @@ describe('capabilities of a partner', () => {
     assert.equal(await learntEvents(), before);
   });
 
-  it('suit each recipient of one mail', async () => {
+  it('apply separately to each recipient of a message', async () => {
     const mail = await mailTo(carol.address, bob.address);
     const other = await gateway.arrival(
       bob.address,
@@ -182,7 +183,7 @@ describe('capabilities of a partner', () => {
     assert.match(opened(bob, other), /the plan/);
   });
 
-  it('stand behind what an operator chooses', async () => {
+  it("are overridden by an administrator's choice", async () => {
     const choose = (partner: OpensslPartner, profile: string): Promise<unknown> =>
       gateway.admin.change('certificates.chooseProfile', {
         address: partner.address,
@@ -204,7 +205,7 @@ describe('capabilities of a partner', () => {
     assert.match((await mailTo(carol.address)).text, /smime-type=authEnveloped-data/);
   });
 
-  it('leave the form of the mail to the rules, or to what an operator chose for the partner', async () => {
+  it("leave the message format to the rules, or to the administrator's choice for that recipient", async () => {
     const choose = (form: object): Promise<unknown> =>
       gateway.admin.change('certificates.chooseProfile', {
         address: carol.address,
@@ -213,7 +214,7 @@ describe('capabilities of a partner', () => {
         ...form,
       });
     await choose({ signForm: 'opaque' });
-    // The mail line reads the choice a moment later.
+    // The pipeline picks up the choice a moment later.
     await until(
       async () => {
         assert.match(opened(carol, await mailTo(carol.address)), /the plan/);

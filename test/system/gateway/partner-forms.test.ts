@@ -1,6 +1,7 @@
 /**
- * What a partner can read decides how mail leaves: Outlook's `winmail.dat` as ordinary parts, in the cipher of an extension that
- * the partner's profile asks for; and what partners' Outlook packs reaches our people unpacked.
+ * Outgoing mail is adapted to the recipient: Outlook's `winmail.dat` becomes ordinary parts, encrypted with the
+ * extension cipher that the recipient's profile specifies. Incoming `winmail.dat` is unpacked for internal users.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -63,8 +64,8 @@ const from = (mail: Buffer, sender: string, to: string): Buffer =>
     'latin1',
   );
 
-describe('a mail out of Outlook', () => {
-  it("leaves with ordinary parts, in the cipher that the profile of the partner's domain names", async () => {
+describe('a message from Outlook', () => {
+  it("is sent with ordinary parts, in the cipher that the recipient domain's profile specifies", async () => {
     const choice = { address: 'partner.example', profile: 'own-camellia', reason: 'test' };
     await gateway.admin.change('certificates.chooseProfile', choice);
     const mail = from(outlookMail(WINMAIL, 'See the list.'), alice, paul);
@@ -79,7 +80,7 @@ describe('a mail out of Outlook', () => {
     assert.match(await reasonsOf(paul), /winmail\.dat was unpacked/);
   });
 
-  it('reaches our people with its files, and a meeting as a calendar', async () => {
+  it('reaches our users with its files, and with a meeting as iCalendar', async () => {
     const startMs = Date.UTC(2026, 11, 1, 9);
     const meeting = writeTnef({
       messageClass: 'IPM.Microsoft Schedule.MtgReq',

@@ -1,5 +1,6 @@
 /**
- * Mails that are too much, through the whole gateway as PDFs: what comes out is whole, or the sender is told.
+ * Extreme messages sent as PDFs through the whole gateway. Either the result is complete or the sender is notified.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -42,17 +43,17 @@ const file = (name: string, base64: string): string =>
   `--bound\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64\r\n` +
   `Content-Disposition: attachment; ${name}\r\n\r\n${base64}\r\n`;
 
-/** Not by our own reader, which takes its time with a part of this size. */
+/** Avoids our own parser, which is slow on a part of this size. */
 function largePdfOf({ text }: CapturedMail): Buffer {
   const part = text.indexOf('Content-Type: application/pdf');
   const start = text.indexOf('\r\n\r\n', part) + 4;
   return Buffer.from(text.slice(start, text.indexOf('\r\n--', start)), 'base64');
 }
 
-describe('a mail that is too much', () => {
+describe('an extreme message', () => {
   let password = '';
 
-  it('has five hundred attachments, of odd and equal names: all arrive, under harmless names', async () => {
+  it('with five hundred attachments with odd and duplicate names delivers them all under safe names', async () => {
     const odd = [
       'filename="../../etc/passwd"',
       "filename*=utf-8''invoice%E2%80%AEfdp.exe",
@@ -69,7 +70,7 @@ describe('a mail that is too much', () => {
     for (const name of names) assert.doesNotMatch(name, /[/\\\p{Cc}\u202e]/u);
   });
 
-  it('has fifty megabytes: it arrives whole, in a PDF that is right', async () => {
+  it('of fifty megabytes arrives complete, in a valid PDF', async () => {
     const line = `${Buffer.alloc(57, 0xa5).toString('base64')}\r\n`;
     const content = file('filename="scan.dcm"', line.repeat(LARGE_OCTETS / 78));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nLarge.\r\n${content}--bound--`;

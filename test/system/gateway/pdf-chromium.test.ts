@@ -1,4 +1,4 @@
-/** A gateway whose PDFs Chromium prints: through the mail line, once for all recipients, and without it. */
+/** A gateway that renders PDFs with Chromium: through the pipeline, once for all recipients, and with Chromium missing. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -31,7 +31,7 @@ async function staged(render: object): Promise<{ gateway: Gateway; stage: PdfSta
   return { gateway, stage };
 }
 
-/** What the trace says about a recipient of the one mail. */
+/** What the trace of the only message says about a recipient. */
 async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]> {
   type Traced = {
     mail: { decision: { recipients: { recipient: string; reasons: string[] }[] } | null } | null;
@@ -43,7 +43,7 @@ async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]
       {},
     );
     const spoolId = rows.find((row) => row.sender === alice)?.spoolId;
-    if (spoolId === undefined) return false; // The page's index follows the journals.
+    if (spoolId === undefined) return false; // The admin index lags behind the journals.
     const { mail } = await gateway.admin.query<Traced>('mails.get', { spoolId });
     reasons = mail?.decision?.recipients.find((one) => one.recipient === recipient)?.reasons;
     return reasons !== undefined;
@@ -52,8 +52,8 @@ async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]
   return reasons ?? [];
 }
 
-describe('Chromium in the mail line', () => {
-  it('prints what a browser shows, for each recipient under another password', async () => {
+describe('Chromium in the pipeline', () => {
+  it('renders what a browser shows, with a different password for each recipient', async () => {
     const { gateway, stage } = await staged({ program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 });
     try {
       const body =
@@ -71,7 +71,7 @@ describe('Chromium in the mail line', () => {
     }
   });
 
-  it('is not missed when it is not there: the PDF comes all the same, and the trace says how', async () => {
+  it('is optional: without it the PDF is still delivered, and the trace says how it was rendered', async () => {
     const { gateway, stage } = await staged({ program: '/nowhere/chromium' });
     try {
       const id = await stage.send({ to: [bob], subject: 'Letter', body: '<p>still arrives</p>', ...HTML });

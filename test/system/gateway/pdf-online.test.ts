@@ -1,5 +1,6 @@
 /**
- * A letter that went out as PDF is read in the browser, with its files, by the password of the PDF.
+ * A message sent as a PDF can be read in the browser, with its files, using the PDF's password.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -17,14 +18,14 @@ const BODY = [
 
 interface Read {
   readonly password: string;
-  /** Of the button, below the server. */
+  /** The path that the button links to. */
   readonly path: string;
 }
 
-describe('a letter that went out as PDF', () => {
+describe('a message sent as a PDF', () => {
   let stage: WebmailStage;
   let reader: PdfPartner;
-  /** The pair's password, once its sender knows it. */
+  /** The password for this sender and recipient, once the sender has been notified of it. */
   let told: string | undefined;
   before(async () => {
     reader = pdfPartner();
@@ -57,7 +58,7 @@ describe('a letter that went out as PDF', () => {
     return visitor.post('/sign-in', { address: field('address'), next: field('next'), password });
   }
 
-  it('opens with its password, shows its files, and is answered where PDFs are', async () => {
+  it('opens with its password, shows its files, and offers a reply through the portal', async () => {
     const { password, path } = await send('The plan');
     told = password;
     const visitor = stage.visitor();
@@ -76,7 +77,7 @@ describe('a letter that went out as PDF', () => {
     assert.ok((await ended.text()).includes('password for the PDF'));
   });
 
-  it('keeps its password when the pair gets another one', async () => {
+  it('keeps its password when the sender and recipient get a new one', async () => {
     const before = await send('Before', told);
     await stage.gateway.admin.change('pdf.reset', {
       sender: 'alice@example.org',

@@ -1,6 +1,7 @@
 /**
- * Self-registration through the running gateway: the first mail waits sealed while the partner is invited; it goes on
- * with the chosen password, or back to its sender.
+ * Self-registration through a running gateway. The first message waits encrypted while the recipient is invited, and is
+ * then either sent with the chosen password or bounced.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -60,7 +61,7 @@ after(async () => {
 const held = (): Promise<HeldRow[]> => gateway.admin.query<HeldRow[]>('queue.held');
 const isInvitation = (text: string): boolean => text.includes('/register/');
 
-/** As the portal does it: opens the link of the invitation, then sets the password. */
+/** Opens the invitation link and sets the password, as the portal does. */
 async function register(recipient: string, password: string): Promise<void> {
   const invitation = await gateway.arrival(recipient, (m) => isInvitation(textOf(m)));
   const token = /https:\/\/portal\.example\.org\/pdf\/register\/(\S+)/.exec(textOf(invitation))?.[1] ?? '';
@@ -74,8 +75,8 @@ async function register(recipient: string, password: string): Promise<void> {
   assert.deepEqual(await registerPartner({ ledger, keys }, policy, pair, password, meta), { kind: 'done' });
 }
 
-describe('the first mail to a partner who is to choose the password', () => {
-  it('waits sealed, while an invitation goes out that says nothing of it', async () => {
+describe('the first message to a recipient who has to choose a password', () => {
+  it('waits encrypted while an invitation that reveals nothing about it is sent', async () => {
     const bob = 'bob@partner.example';
     const id = await stage.send({ to: [bob], subject: 'Waiting secret', body: 'The waiting text.' });
     const invitation = await gateway.arrival(bob);
@@ -92,7 +93,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     }
   });
 
-  it('goes out with the chosen password, with what waited besides, and one invitation for all', async () => {
+  it('is sent with the chosen password along with other waiting messages, after a single invitation', async () => {
     const bob = 'bob@partner.example';
     await stage.send({ to: [bob], subject: 'second' });
     await until(
@@ -115,7 +116,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     assert.deepEqual(await held(), []);
     const toBob = gateway.delivered.filter((m) => m.recipients.includes(bob));
     assert.equal(toBob.filter((m) => !m.text.includes('application/pdf')).length, 1);
-    // The partner chose it: nobody is told; but the sender is told that the mails went.
+    // The recipient chose the password, so nobody is sent it, but the sender learns that the messages were sent.
     const went = (): string[] =>
       gateway.delivered
         .filter((m) => m.recipients.includes(alice) && /auto-replied/i.test(m.text))
@@ -129,7 +130,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     assert.ok(!gateway.delivered.some((m) => m.text.includes(password)));
   });
 
-  it('does not make the others wait, and waits for each partner apart', async () => {
+  it('does not delay other recipients, and waits for each one separately', async () => {
     const [carol, dora] = ['carol@partner.example', 'dora@partner.example'];
     const id = await stage.send({ to: ['bob@partner.example', carol, dora], subject: 'three' });
     await stage.carrierFor('bob@partner.example', id);
@@ -150,7 +151,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     assert.equal(after, before, 'nobody gets it twice');
   });
 
-  it('goes back to its sender when the invitation has ended; a later mail invites anew', async () => {
+  it('is bounced when the invitation expires, and a later message sends a new invitation', async () => {
     const eva = 'eva@partner.example';
     const id = await stage.send({ to: [eva], subject: 'in vain' });
     await gateway.arrival(eva);
@@ -174,7 +175,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     );
   });
 
-  it('goes on without a password when a certificate arrives meanwhile, and its sender is told', async () => {
+  it('is sent without a password if a certificate arrives meanwhile, and its sender is notified', async () => {
     const greta = 'greta@partner.example';
     const partner = opensslPartner(greta);
     try {

@@ -1,5 +1,6 @@
 /**
- * PDF mail through the running gateway: a partner without keys gets an encrypted PDF, the sender the password.
+ * PDF mail through a running gateway: a recipient without keys gets an encrypted PDF, and the sender gets the password.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -83,8 +84,8 @@ after(async () => {
   keyed?.remove();
 });
 
-describe('a mail to a partner without keys', () => {
-  it('arrives as an encrypted PDF that the password of the notice opens', async () => {
+describe('a message to a recipient without keys', () => {
+  it('arrives as an encrypted PDF that opens with the password in the notice', async () => {
     const bob = 'bob@partner.example';
     const id = await stage.send({
       to: [bob],
@@ -102,14 +103,14 @@ describe('a mail to a partner without keys', () => {
     assert.ok(!reader.opens(pdf, password.slice(0, -1)));
     assert.match(reader.encryption(pdf, password), /R = 6/);
     assert.match(reader.text(pdf, password), /The secret text/);
-    // Nothing of the content stands outside.
+    // None of the content appears outside the PDF.
     assert.ok(!/results|secret text/i.test(carrier.text), carrier.text.slice(0, 1500));
     assert.equal(subjectOf(carrier), `Encrypted message from ${alice}`);
     assert.ok(!carrier.text.includes(password));
     assert.match(carrier.text, /^From: Alice Example <alice@example\.org>\r$/m);
   });
 
-  it('tells the password to the sender inside, and quotes nothing (RFC 3834)', async () => {
+  it('sends the password to the internal sender, without quoting the message (RFC 3834)', async () => {
     const carol = 'carol@partner.example';
     const id = await stage.send({ to: [carol], subject: 'Secret subject' });
     await stage.carrierFor(carol, id);
@@ -125,7 +126,7 @@ describe('a mail to a partner without keys', () => {
     assert.ok(!gateway.output().includes(password));
   });
 
-  it('has the same password next time, without a notice', async () => {
+  it('uses the same password next time, without a notice', async () => {
     const dora = 'dora@partner.example';
     const first = await stage.send({ to: [dora], subject: 'one' });
     const password = passwordIn(await stage.noticeAbout(first), dora);
@@ -134,7 +135,7 @@ describe('a mail to a partner without keys', () => {
     assert.deepEqual(stage.noticesAbout(second), []);
   });
 
-  it('goes by the first method that is possible, and the notice says what each recipient got', async () => {
+  it('uses the first possible method, and the notice says what each recipient got', async () => {
     const id = await stage.send({ to: ['keyed@partner.example', 'erik@partner.example'], subject: 'chain' });
     const encrypted = await gateway.arrival('keyed@partner.example', (m) => m.text.includes(id));
     assert.match(encrypted.text, /smime-type=enveloped-data/);
@@ -149,7 +150,7 @@ describe('a mail to a partner without keys', () => {
     );
   });
 
-  it('is one PDF for each pair, and says nothing of blind copies', async () => {
+  it('becomes one PDF per recipient, and reveals no Bcc recipients', async () => {
     const to = ['frida@partner.example', 'gerd@partner.example'];
     const id = await stage.send({ to, bcc: ['hidden@partner.example'], subject: 'many' });
     const notice = await stage.noticeAbout(id);
@@ -171,7 +172,7 @@ describe('a mail to a partner without keys', () => {
     }
   });
 
-  it('is carried by a mail with the company signature where the rule signs', async () => {
+  it('is carried by a message with the company signature if the rule signs', async () => {
     const id = await stage.send({ to: ['signed@partner.example'], subject: 'signed' });
     const carrier = await gateway.arrival('signed@partner.example', (m) => m.text.includes(id));
     assert.match(carrier.text, /^Content-Type: multipart\/signed/m);
@@ -184,7 +185,7 @@ describe('a mail to a partner without keys', () => {
     );
   });
 
-  it('gets no PDF for a sender who is not ours: no password is told outside', async () => {
+  it('does not become a PDF if the sender is external, so that no password is sent outside', async () => {
     const mail = 'From: eve@evil.example\r\nTo: alice@example.org\r\nSubject: x\r\n\r\nx\r\n';
     await submit(gateway.outsidePort, { from: 'eve@evil.example', to: [alice], mail });
     const report = await gateway.arrival('eve@evil.example', (m) => m.text.includes('multipart/report'));
@@ -192,7 +193,7 @@ describe('a mail to a partner without keys', () => {
     assert.ok(!gateway.delivered.some((m) => m.recipients.includes('eve@evil.example') && m !== report));
   });
 
-  it('survives a subject and a name that try to be more than that', async () => {
+  it('withstands injection attempts in the subject and the display name', async () => {
     const id = await stage.send({
       to: ['hostile@partner.example'],
       subject: '=?utf-8?q?inject=0D=0ABcc:_eve@evil.example?=',
@@ -205,8 +206,8 @@ describe('a mail to a partner without keys', () => {
   });
 });
 
-describe('what a sender orders in the subject', () => {
-  it('is a new password, and nobody sees the command', async () => {
+describe('a subject command', () => {
+  it('sets a new password, and is removed from the subject', async () => {
     const ida = 'ida@partner.example';
     const first = passwordIn(await stage.noticeAbout(await stage.send({ to: [ida], subject: 'one' })), ida);
     const id = await stage.send({ to: [ida], subject: '{pdf-reset} two' });
@@ -217,7 +218,7 @@ describe('what a sender orders in the subject', () => {
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
   });
 
-  it('is the keys for encrypted answers, which stand beside the PDF', async () => {
+  it('attaches the keys for encrypted replies next to the PDF', async () => {
     const greta = 'greta@partner.example';
     const id = await stage.send({ to: [greta], subject: '{send_keys} results' });
     const carrier = await stage.carrierFor(greta, id);
@@ -227,7 +228,7 @@ describe('what a sender orders in the subject', () => {
     assert.doesNotMatch(textOf(await stage.noticeAbout(id)), /send_keys/);
   });
 
-  it('is a password of their own, where the policy allows it', async () => {
+  it("sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
     const before = passwordIn(await stage.noticeAbout(await stage.send({ to: [jan], subject })), jan);
@@ -245,10 +246,10 @@ describe('what a sender orders in the subject', () => {
   });
 });
 
-describe('an operator', () => {
+describe('an administrator', () => {
   const kim = 'kim@partner.example';
   const pair = { sender: alice, recipient: kim };
-  it('sees the state of a password, and the password only with a reason that is recorded', async () => {
+  it('sees the state of a password, and the password itself only with a recorded reason', async () => {
     const id = await stage.send({ to: [kim], subject: 'one' });
     const password = passwordIn(await stage.noticeAbout(id), kim);
     const detail = await gateway.admin.query<PdfPairDetail>('pdf.pair', pair);
@@ -269,7 +270,7 @@ describe('an operator', () => {
     assert.ok(!JSON.stringify(events).includes(password));
   });
 
-  it('has the sender told once more', async () => {
+  it('resends the password to the sender', async () => {
     await gateway.admin.change('pdf.resendNotice', pair);
     const again = await gateway.arrival(
       alice,
@@ -284,7 +285,7 @@ describe('an operator', () => {
     assert.equal(passwordIn(again, kim), shown.password);
   });
 
-  it('resets it: the next PDF has another one, the old one can still be shown', async () => {
+  it('resets the password, after which the next PDF has a new one and the old one can still be shown', async () => {
     const old = await gateway.admin.change<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
@@ -304,7 +305,7 @@ describe('an operator', () => {
 });
 
 describe('the notice to a sender', () => {
-  it('is in the language of the mail domain, also when that was changed after the first signed mail', async () => {
+  it('is in the language of the mail domain, even if that changed after the first signed message', async () => {
     const say = async (language: string, to: string): Promise<string> => {
       await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language });
       return subjectOf(await stage.noticeAbout(await stage.send({ to: [to], subject: 'x' })));
@@ -314,7 +315,7 @@ describe('the notice to a sender', () => {
   });
 });
 
-describe('a mail that was taken when its gateway died', () => {
+describe('a message that was being processed when its gateway died', () => {
   it('has the same password when it is processed again', async () => {
     const lia = 'lia@partner.example';
     const id = await stage.send({ to: [lia], subject: 'before the kill' });

@@ -1,6 +1,7 @@
 /**
- * Rules about groups through the running gateway: a list from a spreadsheet decides whose mail is encrypted, the next one moves
- * a person, a large one takes seconds, and the number of seats only warns.
+ * Group-based rules through a running gateway. A spreadsheet list decides whose mail is encrypted, a later list moves a
+ * user, a large list imports in seconds, and exceeding the seat count only warns.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -55,7 +56,7 @@ rules:
           - do: nothing
 `;
 
-/** As Excel in German saves it: semicolons, and the letters of Windows. */
+/** As German Excel saves it: with semicolons, in the Windows code page. */
 const staff = (...rows: string[]): Buffer =>
   Buffer.from(['Name;E-Mail-Adresse;Abteilung;Gruppen', ...rows, ''].join('\r\n'), 'latin1');
 const COLLEAGUES = Array.from({ length: 20 }, (_, n) => `Kollege ${n};k${n}@example.org;Technik;Alle`);
@@ -94,8 +95,8 @@ after(async () => {
   partner?.remove();
 });
 
-describe('rules about people', () => {
-  it('warn of groups that nobody is in, until a list is imported', async () => {
+describe('rules about users', () => {
+  it('warn about empty groups until a list is imported', async () => {
     const rules = file('rules.yaml', RULES);
     assert.match((await sealgate('policy', 'draft', rules, '--dry-run')).out, /group that matches 'Board'/);
     const list = file(
@@ -118,13 +119,13 @@ describe('rules about people', () => {
     await done('policy', 'publish', '--reason', 'board and HR');
   });
 
-  it('encrypt the mail of a group, and leave that of others as it is', async () => {
+  it("encrypt a group's mail and leave other mail unchanged", async () => {
     assert.match(await arrives('joerg@example.org', 'board'), /smime-type=enveloped-data/);
     assert.match(await arrives('eva@example.org', 'hr'), /smime-type=enveloped-data/);
     assert.match(await arrives('k1@example.org', 'others'), /hello/);
   });
 
-  it('follow a person who moves, as the dry run says', async () => {
+  it('follow a user who changes group, as the dry run predicts', async () => {
     const list = file(
       'april.csv',
       staff(
@@ -144,7 +145,7 @@ describe('rules about people', () => {
     assert.match(await arrives('eva@example.org', 'moved'), /X-Department: sales[\s\S]*hello/);
   });
 
-  it('know groups in groups from a second file', async () => {
+  it('resolve nested groups from a second file', async () => {
     const groups = file(
       'groups.csv',
       'Group,Member\nBoard,Technik-Leitung\nTechnik-Leitung,k2@example.org\n',
@@ -153,7 +154,7 @@ describe('rules about people', () => {
     assert.match(await arrives('k2@example.org', 'nested'), /smime-type=enveloped-data/);
   });
 
-  it('are not changed by a file that is cut off', async () => {
+  it('are not changed by a truncated file', async () => {
     const list = file('cut.csv', staff('Eva;eva@example.org;Vertrieb;Sales'));
     const end = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
     assert.equal(end.code, 1);
@@ -161,7 +162,7 @@ describe('rules about people', () => {
     assert.match(await arrives('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
   });
 
-  it('take 20,000 people from one file', async () => {
+  it('handle 20,000 users from one file', async () => {
     const rows = Array.from(
       { length: 20_000 },
       (_, n) => `P ${n};p${n}@customer.example;Dept ${n % 60};Group ${n % 400}, Everybody`,
@@ -172,7 +173,7 @@ describe('rules about people', () => {
   });
 });
 
-describe('a directory that is asked when a mail needs it', () => {
+describe('a directory that is queried on demand', () => {
   let slapd: Slapd;
   const sockets: Socket[] = [];
   const silent = createServer((socket) => void sockets.push(socket));
@@ -202,7 +203,7 @@ describe('a directory that is asked when a mail needs it', () => {
     silent.close();
   });
 
-  it('decides about somebody who is in no list, and a replay needs no directory', async () => {
+  it('decides for a user who is in no list, and a replay needs no directory', async () => {
     await set(slapd.url, null);
     const ask = ['directories', 'ask', 'office'];
     const wrong = await sealgate(...ask, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
@@ -242,7 +243,7 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.match(JSON.stringify(replay), /Board and HR always encrypt/);
   });
 
-  it('holds only the mails that depend on it while it is silent, until it answers', async () => {
+  it('delays only the messages that depend on it while it is unreachable', async () => {
     await write('zoe@example.org', 'in doubt');
     assert.match(await arrives('joerg@example.org', 'of the list'), /smime-type=enveloped-data/);
     await until(
@@ -261,7 +262,7 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.match(arrived.text, /smime-type=enveloped-data/);
   });
 
-  it('has the certificate of a mail program, to which mail goes inwards, and gets those of the gateway', async (t) => {
+  it("supplies a mail client's certificate for incoming mail, and receives the gateway's certificates", async (t) => {
     const yara = 'yara@example.org';
     const program = opensslPartner(yara);
     t.after(() => program.remove());
@@ -306,7 +307,7 @@ describe('a directory that is asked when a mail needs it', () => {
 });
 
 describe('the number of seats', () => {
-  it('warns when it is passed, and stops no mail', async () => {
+  it('warns when it is exceeded, but stops no mail', async () => {
     await done('people', 'enroll', 'one@example.org', '--name', 'One');
     await done('people', 'enroll', 'two@example.org', '--name', 'Two');
     const end = await sealgate('people', 'seats', '--limit', '1', '--reason', 'contract');

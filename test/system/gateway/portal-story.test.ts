@@ -1,6 +1,7 @@
 /**
- * The reply portal of a running gateway: a partner opens the link of the PDF,
- * signs in with the password of the PDF, answers with a file; the answer arrives inside, a copy comes as a PDF.
+ * The reply portal of a running gateway. An external user opens the link in a PDF, signs in with the PDF's password and
+ * replies with a file. The reply is delivered internally, and a copy comes back as a PDF.
+ *
  * @story
  */
 
@@ -58,7 +59,7 @@ after(async () => {
   reader?.remove();
 });
 
-/** Where the link leads here: the proxy in front that the public address names is left out. */
+/** Rewrites a public link to the local portal, bypassing the reverse proxy that it names. */
 const local = (address: string): string => address.replace(PUBLIC, portalUrl);
 
 interface Conversation {
@@ -78,7 +79,7 @@ const signIn = (link: string, password: string): Promise<Response> => visitor.si
 const pageOf = async (path: string, cookie: string): Promise<Response> =>
   fetch(`${portalUrl}/${path}`, { headers: { cookie }, redirect: 'manual' });
 
-/** Sends the form of a page that leads to `name`, with what is typed into it, as a browser does. */
+/** Submits the page's form whose action is `name` with the given input, as a browser would. */
 async function sendForm(
   page: string,
   cookie: string,
@@ -93,14 +94,14 @@ async function sendForm(
   return fetch(`${portalUrl}/${action}`, { method: 'POST', redirect: 'manual', headers: { cookie }, body });
 }
 
-/** The address that a sign-in leads to, below the portal. */
+/** The portal path that a sign-in redirects to. */
 const placeOf = (answer: Response): string => (answer.headers.get('location') ?? '').replace('../', '');
 
 const answersFrom = (partner: string): string[] =>
   gateway.delivered.filter((mail) => mail.sender === partner).map(textOf);
 
-describe('the answer of a partner', () => {
-  it('arrives inside with its files, once, and comes back as a PDF under the same password', async () => {
+describe("an external user's reply", () => {
+  it('is delivered once with its files, and comes back as a PDF with the same password', async () => {
     const { password, link } = await conversationWith(bob, 'Your results');
     const wrong = await signIn(link, 'not the password');
     assert.equal(wrong.status, 403);
@@ -152,7 +153,7 @@ describe('the answer of a partner', () => {
     assert.equal(answers.length, 1, 'the second press sent nothing');
   });
 
-  it('neither a link nor a session opens the conversation of another pair', async () => {
+  it("cannot reach another sender's or recipient's conversation through a link or a session", async () => {
     const carol = 'carol@partner.example';
     const mine = await conversationWith(carol, 'For Carol');
     const other = await conversationWith('dave@partner.example', 'For Dave');
@@ -169,7 +170,7 @@ describe('the answer of a partner', () => {
     assert.equal((await fetch(`${portalUrl}/reply`, { headers: { cookie: forged } })).status, 401);
   });
 
-  it('goes to the writer of its own letter, with two letters open side by side', async () => {
+  it('goes to the author of the right message when two are open side by side', async () => {
     const mia = 'mia@partner.example';
     const first = await conversationWith(mia, 'First letter');
     const second = await conversationWith('nina@partner.example', 'Second letter');
@@ -184,7 +185,7 @@ describe('the answer of a partner', () => {
     assert.equal(sent.headers.get('location'), './sent');
     await gateway.arrival(alice, (mail) => mail.sender === mia && /Subject: Re: First/.test(mail.text));
 
-    // By the address of the other letter it is not sent, and its text stands below nobody's name.
+    // Posted to the other message's URL, the reply is not sent and its text is not shown under any name.
     const form = new FormData();
     form.set('token', /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '');
     form.set('submission', submission);
@@ -197,7 +198,7 @@ describe('the answer of a partner', () => {
     assert.doesNotMatch(told, /alice@example\.org|Second letter/);
   });
 
-  it('is never taken for another one that was sent already', async () => {
+  it('is never mistaken for one that was already sent', async () => {
     const [olga, paul] = ['olga@partner.example', 'paul@partner.example'];
     const submission = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
     const write = async (partner: string, texts: readonly string[]): Promise<void> => {
@@ -210,7 +211,7 @@ describe('the answer of a partner', () => {
       }
     };
     await write(olga, ['The same words.']);
-    // Another pair with the same id; the same form again; and the same form with words that were added.
+    // Another conversation with the same ID, the same form again, and the same form with added text.
     await write(paul, ['The same words.', 'The same words.', 'The same words, and more.']);
     await gateway.arrival(alice, (mail) => mail.sender === paul && /and more/.test(mail.text));
     await gateway.arrival(alice, (mail) => mail.sender === olga);
@@ -220,7 +221,7 @@ describe('the answer of a partner', () => {
     );
   });
 
-  it('ends with the sign-out, also for a copy of the cookie', async () => {
+  it('is impossible after signing out, even with a copy of the cookie', async () => {
     const { password, link } = await conversationWith('quinn@partner.example', 'Signed out');
     const mine = await signIn(link, password);
     const again = await signIn(link, password);
@@ -249,7 +250,7 @@ describe('the answer of a partner', () => {
     assert.match(await late.text(), /Written too late\./, 'the text comes back');
   });
 
-  it('to an old letter takes the password that this letter opens with', async () => {
+  it('to an old message uses the password that opens that message', async () => {
     const rosa = 'rosa@partner.example';
     const old = await conversationWith(rosa, 'Old letter');
     const before = await signIn(old.link, old.password);
@@ -275,7 +276,7 @@ describe('the answer of a partner', () => {
     assert.equal(refused.status, 403, 'who knows an old password does not set the next one');
   });
 
-  it('goes on under a new password that the partner chose; the old session has ended', async () => {
+  it('continues with a new password chosen by the external user, which ends the old session', async () => {
     const frank = 'frank@partner.example';
     const { password, link } = await conversationWith(frank, 'For Frank');
     const cookie = cookieOf(await signIn(link, password));
@@ -299,8 +300,8 @@ describe('the answer of a partner', () => {
   });
 });
 
-describe('a second factor', () => {
-  it('asks for a code from the mailbox behind the password, good for one login', async () => {
+describe('two-factor authentication', () => {
+  it('asks for an emailed code after the password, valid for one sign-in', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
     const heidi = 'heidi@partner.example';
     const { password, link } = await conversationWith(heidi, 'For Heidi');
@@ -327,7 +328,7 @@ describe('a second factor', () => {
     await stage.setPolicy({ portalUrl: PUBLIC });
   });
 
-  it('lets a guesser of codes wait like one of passwords', async () => {
+  it('throttles code guessing like password guessing', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
     const { password, link } = await conversationWith('ivan@partner.example', 'For Ivan');
     const pending =
@@ -342,8 +343,8 @@ describe('a second factor', () => {
   });
 });
 
-describe('a partner who is invited', () => {
-  it('chooses the password in the browser, once, and gets the mail that waited', async () => {
+describe('an invited external user', () => {
+  it('chooses the password in the browser, once, and gets the waiting message', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC, selfRegistration: true });
     const grace = 'grace@partner.example';
     await stage.send({ to: [grace], subject: 'Waiting', body: 'The waiting text.' });
@@ -361,9 +362,9 @@ describe('a partner who is invited', () => {
   });
 });
 
-// The last: an address that tried too often has to wait, too, and all of these come from one.
-describe('a guesser', () => {
-  it('has no more than a few attempts, and then not even the right password helps', async () => {
+// Must run last: a client address with too many attempts is also throttled, and all these tests share one.
+describe('password guessing', () => {
+  it('is limited to a few attempts, after which even the right password fails', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC });
     const { password, link } = await conversationWith('erin@partner.example', 'For Erin');
     const statuses: number[] = [];
@@ -373,7 +374,7 @@ describe('a guesser', () => {
     assert.equal((await signIn(link, password)).status, 429, 'not even the right one now');
   });
 
-  it('is known by its address on every gateway, until an operator unlocks a partner who calls', async () => {
+  it('is tracked by address on every gateway, until an administrator unlocks the user', async () => {
     const names = Array.from({ length: 5 }, (_, i) => `target-${i}@partner.example`);
     const targets: Conversation[] = [];
     for (const name of names) targets.push(await conversationWith(name, 'Guess me'));

@@ -1,5 +1,6 @@
 /**
- * Mail to and from keys that withstand quantum computers, through the running gateway.
+ * Mail with post-quantum keys in both directions, through a running gateway.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -75,7 +76,7 @@ const base64 = (der: Uint8Array): string =>
 const PART = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
 
 describe('mail with post-quantum keys', () => {
-  it('is opened and its signature checked, and the reader is told', async () => {
+  it('is decrypted and verified, and the status reports it', async () => {
     const signature = await signDetached([Buffer.from(PART)], {
       certificate: signsForBob.certificate,
       scheme,
@@ -94,7 +95,7 @@ describe('mail with post-quantum keys', () => {
     assert.match(read, /status=decrypted-verified/);
   });
 
-  it('is encrypted to a partner who has such a key, and signed as everybody reads it', async () => {
+  it('is encrypted to a recipient who has such a key, and signed with a widely supported algorithm', async () => {
     const { signer } = await readByBob('neither this');
     assert.ok(
       signer.algorithms.some((name) => /^(RSA|ECDSA)/.test(name)),
@@ -102,14 +103,14 @@ describe('mail with post-quantum keys', () => {
     );
   });
 
-  it('is signed with ML-DSA for a partner who reads it, and answers come to an ML-KEM key of our own CA', async () => {
+  it('is signed with ML-DSA for a recipient who supports it, and replies use an ML-KEM key from the internal CA', async () => {
     const profile = { validityDays: 730, key: 'p-256', certificates: 'two', organization: null };
     await gateway.admin.change('issuance.setProfile', {
       domain: 'example.org',
       profile: { ...profile, postQuantum: 'ml-kem-768+ml-dsa-65' },
       reason: 'test',
     });
-    // A later one with another key, which would be used otherwise.
+    // A newer certificate with a different key type, which would otherwise be preferred.
     const usage = ['digitalSignature', 'keyAgreement'] as const;
     const classical = make({ issuer: authority, scheme, mail: [bob], usage, ...years });
     await importOf(pem(classical.certificate.der));
@@ -144,7 +145,7 @@ function encryptedMail(to: string, certificate: X509Certificate, content: Buffer
   );
 }
 
-/** What Bob's program finds in a mail of one of our people: opened with his ML-KEM key. */
+/** What Bob's client finds in an internal user's message after decrypting it with his ML-KEM key. */
 async function readByBob(words: string, from = alice): Promise<{ signer: SignerReport }> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${words}\r\n\r\n${words}\r\n`;
   const before = gateway.delivered.length;

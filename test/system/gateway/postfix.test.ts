@@ -22,7 +22,7 @@ const BOOK: RuleSet = {
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],
 };
 
-/** The files below a heading of the page, by the name in their first line. */
+/** The files listed under a heading of the guide, by the name in their first line. */
 function filesBelow(heading: string): Record<string, string> {
   const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
   const [, after = ''] = page.split(`#### ${heading}\n`);
@@ -58,11 +58,11 @@ function arrives(hop: NextHop, word: string): Promise<void> {
   return until(isThere, WAIT_MS, () => `${word} has not arrived`);
 }
 
-/** How often a mail has passed the gateway. */
+/** How many times a message has passed through the gateway. */
 const passes = (mail: string): number =>
   mail.replace(/\r?\n[ \t]+/g, ' ').match(/^Received: .* by gateway\.example\.org /gm)?.length ?? 0;
 
-describe('Sealgate as the filter of Postfix', () => {
+describe('Sealgate as a Postfix content filter', () => {
   let gateway: Gateway;
   let server: Postfix;
   let partner: NextHop;
@@ -105,7 +105,7 @@ describe('Sealgate as the filter of Postfix', () => {
   const delivered = (word: string): string[] =>
     server.delivered().filter((mail) => mail.includes(`Subject: ${word}`));
 
-  it('sees each mail once, in both directions; DSN parameters and the empty sender stay', async () => {
+  it('sees each message once, in both directions, and preserves DSN parameters and the null sender', async () => {
     await send(front, 'eve@partner.example', 'bob@postfix.example', 'incoming');
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'outgoing');
     await send(submission, '', 'eve@partner.example', 'bounce');
@@ -151,7 +151,7 @@ describe('Sealgate as the filter of Postfix', () => {
     }
   });
 
-  it('loses and doubles nothing when either side is away for a while', async () => {
+  it('loses and duplicates nothing when either side is down for a while', async () => {
     await gateway.stop();
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'gateway-away');
     await gateway.start();
@@ -175,7 +175,7 @@ describe('Sealgate as the filter of Postfix', () => {
 });
 
 describe('Postfix in front of Sealgate and behind it', () => {
-  it('passes mail to the mail server inside, delivers what that sends, and returns reports to it', async () => {
+  it('relays mail to the internal mail server, delivers its outgoing mail, and returns bounces to it', async () => {
     const files = filesBelow('Postfix as an edge relay');
     const [back, front] = [await freePort(), await freePort()];
     const [inside, partner] = [

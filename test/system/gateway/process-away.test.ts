@@ -1,4 +1,4 @@
-/** A process that dies and stays away is told: by the status, as an alarm, and to machines. */
+/** A process that dies and stays down is reported in the status, as an alert, and to monitoring systems. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
@@ -12,7 +12,7 @@ import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
 import { SOFTHSM_MODULE } from '../../support/node/pki/hsm/softhsm.ts';
 
 const SOON_MS = 60_000;
-/** Of a load balancer, on a busy machine. What waits for a ledger waits longer. */
+/** A load balancer's timeout, allowing for a busy machine. A request that waited for the ledger would take longer. */
 const PATIENCE_MS = 10_000;
 let gateway: Gateway;
 
@@ -29,10 +29,10 @@ interface Overview {
   readonly alarms: readonly Alert[];
 }
 
-/** Names of the processes that are told to be down, everywhere the same. */
+/** The processes reported as down, which must be the same everywhere. */
 async function toldDown(): Promise<string[]> {
   const overview = await gateway.admin.query<Overview>('status.overview').catch((error: Error) => error);
-  if (overview instanceof Error) return ['web']; // It starts again with the ledger.
+  if (overview instanceof Error) return ['web']; // It restarts along with the ledger.
   const { status, alarms } = overview;
   const down = status.processes.filter(({ state }) => state === 'down').map(({ name }) => name);
   const alarmed = alarms.filter(({ code }) => code === 'process-down').map(({ facts }) => String(facts.name));
@@ -40,10 +40,10 @@ async function toldDown(): Promise<string[]> {
   return down;
 }
 
-describe('a process that stays away', () => {
-  // `web` is who tells; without it the command line says that nobody answers.
+describe('a process that stays down', () => {
+  // `web` does the reporting; without it, the command line says that nothing responds.
   for (const name of PROCESS_NAMES.filter((one) => !['web', 'peer', 'mailbox'].includes(one))) {
-    it(`is told: ${name}`, async () => {
+    it(`is reported: ${name}`, async () => {
       await until(
         async () => (await toldDown()).length === 0,
         SOON_MS,

@@ -1,5 +1,6 @@
 /**
- * The tools for the outgoing queue at a running gateway: what waits for whom and why, and acts on all mail for a domain.
+ * The queue commands on a running gateway: what is queued for whom and why, and actions on all mail for a domain.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -23,7 +24,7 @@ const BOOK: RuleSet = {
 let gateway: Gateway;
 
 before(async () => {
-  const port = await freePort(); // Nobody listens there.
+  const port = await freePort(); // Nothing listens on this port.
   const dead = { host: '127.0.0.1', port, tls: 'none' };
   gateway = await runGateway({
     send: {
@@ -62,8 +63,8 @@ async function waits(condition: (list: QueuedEverywhere) => boolean, question = 
   );
 }
 
-describe('the tools of the queue', () => {
-  it('tell what waits for which domain, and why', async () => {
+describe('the queue commands', () => {
+  it('show what is queued for each domain, and why', async () => {
     const { domains, rows } = await list({ domain: '.down.example' });
     assert.deepEqual(domains.map(({ domain, mails }) => `${domain} ${mails}`).sort(), [
       'down.example 2',
@@ -74,7 +75,7 @@ describe('the tools of the queue', () => {
     assert.match(await done('queue', '--by-domain'), /one\.down\.example\s+2\s+0 .*ECONNREFUSED/);
   });
 
-  it('list the queue and the traces in the order that is asked for', async () => {
+  it('list the queue and the traces in the requested order', async () => {
     const firsts = async (...words: string[]): Promise<string> =>
       JSON.parse(await done(...words, '--json'))
         .map(({ recipients }: QueueRow) => recipients[0]?.[0])
@@ -83,7 +84,7 @@ describe('the tools of the queue', () => {
     assert.equal(await firsts('trace', '--sort', 'time', '--all'), 'abd');
   });
 
-  it('say which way a mail takes, and by which row', async () => {
+  it('show the route that a message takes, and the entry that selects it', async () => {
     const config = ['--config', gateway.settingsFile];
     const out = await done('routes', 'explain', 'x@one.down.example', ...config);
     assert.match(out, /row 1 of send\.routes matches: \.down\.example \(row 3 also matches/);
@@ -91,7 +92,7 @@ describe('the tools of the queue', () => {
     assert.match(await done('routes', 'explain', 'x@down.example', ...config), /600 messages per minute/);
   });
 
-  it('stop, resume, return and delete all mail for a domain; others on the same mail are not concerned', async () => {
+  it("hold, resume, bounce and delete all mail for a domain, without affecting a message's other recipients", async () => {
     const one = ['--domain', 'one.down.example', '--reason'];
     await done('queue', 'stop', ...one, 'they moved');
     await waits(({ total }) => total === 2, { state: 'stopped' });

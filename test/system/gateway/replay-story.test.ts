@@ -1,6 +1,7 @@
 /**
- * Decisions of before, through the running gateway: the rules change three times, each old mail is decided again as it was, and a
- * draft is tried on all of them before it is published.
+ * Replaying past decisions on a running gateway. The rules change three times, each old message is decided again with
+ * the same result, and a draft is tested against all of them before it is published.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -27,7 +28,7 @@ const marked = (value: string): Rules[number]['passes'] => [
 const refused: Rules[number]['passes'] = [{ actions: [{ do: 'backToSender' }] }];
 
 let gateway: Gateway;
-/** Subject → id of its mail. */
+/** Message IDs by subject. */
 const ids = new Map<string, string>();
 
 const version = async (): Promise<number> =>
@@ -55,7 +56,7 @@ async function send(subject: string, fields = ''): Promise<void> {
   );
 }
 
-/** Its record is written some moments after the trace. */
+/** The decision record is written shortly after the trace. */
 async function replayed(subject: string): Promise<Replay> {
   let replay: Replay | null = null;
   await until(
@@ -75,8 +76,8 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-describe('decisions of before', () => {
-  it('come out as they were, each under the rules of its time', async () => {
+describe('past decisions', () => {
+  it('replay with the same result, each under the rules of its time', async () => {
     await publish([{ name: 'first', when: { subjectContains: 'offer' }, passes: marked('first') }]);
     await send('offer canary-one');
     await publish(
@@ -118,13 +119,13 @@ describe('decisions of before', () => {
     ]);
   });
 
-  it('tell in the trace who looked', async () => {
+  it('record in the trace who viewed them', async () => {
     const spoolId = ids.get('canary-two')!;
     const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId });
     assert.equal(mail?.looks[0]?.by, 'cli');
   });
 
-  it('show what a draft would have changed, the worst first', async () => {
+  it('show what a draft would have changed, most serious first', async () => {
     await draft(
       [
         { name: 'stop', when: { command: 'stop' }, passes: refused },
@@ -140,7 +141,7 @@ describe('decisions of before', () => {
     const [group] = first.groups;
     assert.deepEqual([group?.effect, group?.from.rule, group?.to.rule], ['back-to-sender', 'third', 'stop']);
     assert.equal(group?.examples[0]?.spoolId, ids.get('canary-three {geheim}'));
-    // Nobody asked for this field when those mails were decided.
+    // No rule read this field when those messages were decided.
     assert.deepEqual(first.unknown, [{ asked: 'x-project', recipients: 3 }]);
 
     await send('canary-five', 'X-Project: blue\r\n');
@@ -150,7 +151,7 @@ describe('decisions of before', () => {
     assert.equal(second.groups[0]?.to.rule, 'project');
   });
 
-  it('are sealed: no subject is in the data folder', () => {
+  it('are stored encrypted, so no subject appears in the data folder', () => {
     const folder = gateway.layout.root;
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
     const isOpen = files.filter((one) => readFileSync(join(one.parentPath, one.name)).includes('canary-'));

@@ -1,7 +1,8 @@
 /**
- * What strangers' CAs say about revocation reaches the reader: lists in parts, as changes, answers of responders, and when
- * nobody says anything. The lists are fetched by the running gateway from an HTTP server of the test; `openssl ocsp`
- * answers, and OpenSSL signs the mails.
+ * Revocation information from external CAs reaches the reader: partitioned CRLs, delta CRLs, OCSP responses, and the
+ * absence of any. The running gateway fetches the CRLs from the test's HTTP server, `openssl ocsp` is the responder,
+ * and OpenSSL signs the messages.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -40,15 +41,15 @@ import { statusLine } from './threat-stage.ts';
 
 const alice = 'alice@example.org';
 const SOON_MS = 60_000;
-const SILENCE_MS_MAX = 45_000; // Of two mails on a busy machine; without limits it would be for ever.
-/** It rests at some 60; the octets come once, and are held once. */
+const SILENCE_MS_MAX = 45_000; // Allows for two messages on a busy machine. Without limits, the wait would never end.
+/** The process idles at about 60 MB, and should hold only one copy of the CRL. */
 const VALIDATE_MB_MAX = 250;
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
 const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-revocation-'));
 const ca = root({ name: 'Parted CA', ...valid });
 const lists = new Map<string, Uint8Array>();
-/** Lists whose second half waits for something. */
+/** CRLs whose second half is held back until a promise resolves. */
 const held = new Map<string, Promise<void>>();
 const isHolding = new Set<string>();
 let server: Server;
@@ -97,7 +98,7 @@ function publish(path: string, shape: CrlShape): void {
   lists.set(path, makeCrl(ca, { thisUpdateMs: nowMs - DAY, ...shape }));
 }
 
-/** The status that alice sees of a mail signed by this person. */
+/** The status that alice sees on a message from this signer. */
 async function statusOfMailBy(name: string, { certificate, key }: Made): Promise<string> {
   const path = (file: string): string => join(folder, file);
   writeFileSync(path('cert.pem'), pem(certificate.der));
@@ -112,8 +113,8 @@ async function statusOfMailBy(name: string, { certificate, key }: Made): Promise
   return statusLine(await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)));
 }
 
-describe('a signature under a CA that publishes its list in parts', () => {
-  it('is judged by the part of its certificate, whatever other parts are known', async () => {
+describe('a signature under a CA that partitions its CRL', () => {
+  it("is checked against its certificate's partition, regardless of other known partitions", async () => {
     const [ann, ben] = [someone('ann', '/1.crl'), someone('ben', '/2.crl')];
     publish('/1.crl', { at: at('/1.crl') });
     publish('/2.crl', { at: at('/2.crl'), revoked: [ben.certificate] });
@@ -121,7 +122,7 @@ describe('a signature under a CA that publishes its list in parts', () => {
     assert.match(await statusOfMailBy('ben', ben), /signature=not-verified; .*problem=revoked/);
   });
 
-  it('is neither valid nor invalid while its part is unavailable, and a reply waits for it', async () => {
+  it('is neither valid nor invalid while its partition is unavailable, and a reply waits for it', async () => {
     const cyd = someone('cyd', '/gone.crl');
     assert.match(await statusOfMailBy('cyd', cyd), /signature=not-verified; .*problem=revocation-unknown/);
     assert.match(gateway.delivered.at(-1)?.text ?? '', /^Subject: \[certificate revocation not checked\]/m);
@@ -148,8 +149,8 @@ describe('a signature under a CA that publishes its list in parts', () => {
   });
 });
 
-describe('a signature whose revocation came after the complete list', () => {
-  it('is found revoked by the list of changes that the complete one names', async () => {
+describe('a signature whose certificate was revoked after the base CRL', () => {
+  it('is found to be revoked through the delta CRL that the base CRL names', async () => {
     const dan = someone('dan', '/base.crl');
     const scope = { at: at('/base.crl') };
     publish('/base.crl', { ...scope, number: 5, deltaAt: at('/changes.crl') });
@@ -158,15 +159,15 @@ describe('a signature whose revocation came after the complete list', () => {
   });
 });
 
-describe('a signature under a CA without lists', () => {
-  it('is valid, and the reader is told that nobody says whether it was revoked', async () => {
+describe('a signature under a CA without CRLs', () => {
+  it('is valid, and the status says that revocation could not be checked', async () => {
     const status = await statusOfMailBy('eve', someone('eve', null));
     assert.match(status, /status=verified; signature=valid; .*revocation=unchecked/);
   });
 });
 
-describe('a signature under a CA with a responder', () => {
-  it('is valid or not as the responder says, whatever the list does not know yet', async () => {
+describe('a signature under a CA with an OCSP responder', () => {
+  it('is valid or not as the responder says, even if the CRL is behind', async () => {
     const port = await freePort();
     const ocsp = `http://127.0.0.1:${port}/`;
     publish('/late.crl', {});
@@ -181,7 +182,7 @@ describe('a signature under a CA with a responder', () => {
     }
   });
 
-  it('waits for a silent one for some seconds, and goes by the list then; without a list it is unconfirmed', async () => {
+  it('falls back to the CRL if the responder times out, and is unconfirmed without one', async () => {
     const silent = createSilentServer();
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const ocsp = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/`;
@@ -198,12 +199,12 @@ describe('a signature under a CA with a responder', () => {
   });
 });
 
-describe('a signature under a CA with a list of twenty megabytes', () => {
-  it('is judged by it, while other mail flows, and the list stays small in memory', async () => {
+describe('a signature under a CA with a 20 MB CRL', () => {
+  it('is checked against it while other mail flows, and the CRL stays small in memory', async () => {
     const [lea, max] = [someone('lea', '/large.crl'), someone('max', '/large.crl')];
     publish('/large.crl', { lines: manyLines(nowMs - DAY, [max.certificate]) });
     assert.ok(lists.get('/large.crl')!.length > 20_000_000);
-    // Its second half comes when others have got their mail.
+    // The second half is served only after other mail has been delivered.
     const flows = Promise.withResolvers<void>();
     held.set('/large.crl', flows.promise);
     const judged = statusOfMailBy('lea', lea);
@@ -229,8 +230,8 @@ describe('a signature under a CA with a list of twenty megabytes', () => {
 const waits = async () =>
   (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
 
-describe('a signature whose issuer did not come along', () => {
-  it('is verified by the certificates that are fetched from where it says, and its mail is answered encrypted', async () => {
+describe("a signature without its issuer's certificate", () => {
+  it('is verified with the certificates downloaded from its issuer URL, and the reply is encrypted', async () => {
     const middle = authority(ca, 'Middle', valid);
     const more = [accessTo({ issuer: at('/middle.cer') })];
     const low = authority(middle, 'Low', { more, ...valid });
@@ -261,15 +262,15 @@ describe('a signature whose issuer did not come along', () => {
   });
 });
 
-describe('without the process that knows of revocations', () => {
-  it('no signature is valid, also of somebody who was judged just before, and what is to be encrypted waits', async () => {
+describe('without the process that checks revocation', () => {
+  it('no signature is valid, even from a recently validated signer, and mail to be encrypted waits', async () => {
     publish('/known.crl', {});
     const jan = someone('jan', '/known.crl');
     assert.match(await statusOfMailBy('jan', jan), /status=verified; signature=valid/);
     const giveBack = keepAway(gateway, 'validate');
     try {
       assert.match(await statusOfMailBy('jan', jan), /signature=not-verified; .*problem=revocation-unknown/);
-      // What is to be encrypted to jan waits.
+      // A message that must be encrypted to jan waits.
       const mail = 'From: alice@example.org\r\nSubject: to jan\r\n\r\nhello\r\n';
       await submit(gateway.insidePort, { from: alice, to: ['jan@partner.example'], mail });
       await until(

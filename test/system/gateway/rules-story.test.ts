@@ -1,6 +1,4 @@
-/**
- * Rules through the running gateway: each recipient apart, passes in order, commands, header actions, untouched mails.
- */
+/** Rules through a running gateway: per-recipient decisions, ordered passes, commands, header actions and untouched messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
@@ -91,7 +89,7 @@ after(async () => {
 const mailOf = (subject: string, headers = '', body = 'hello'): string =>
   `From: ${alice}\r\nTo: ${bob}, carol@example.org\r\nSubject: ${subject}\r\n${headers}Message-ID: <${subject.length}.${Date.now()}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${body}\r\n`;
 
-/** What stands below our Received field. */
+/** Everything below our Received field. */
 const belowReceived = (text: string): string => text.slice(text.indexOf('From: '));
 
 it('a domain accepts mail as soon as its addition is confirmed', async () => {
@@ -104,7 +102,7 @@ it('a domain accepts mail as soon as its addition is confirmed', async () => {
 });
 
 describe('rules', () => {
-  it('decide for each recipient apart: one gets it encrypted, the other octet by octet', async () => {
+  it('decide for each recipient separately: one gets the message encrypted, the other unchanged', async () => {
     const mail = mailOf('apart', '', `odd   spacing\t\r\n\r\n..dots and a long line ${'x'.repeat(900)}`);
     await submit(gateway.insidePort, { from: alice, to: [bob, 'carol@example.org'], mail });
     const encrypted = await gateway.arrival(bob, (m) => m.text.includes('apart'));
@@ -124,7 +122,7 @@ describe('rules', () => {
     assert.ok(!delivered.text.includes('X-Internal'));
   });
 
-  it('see a file as its readers will, where a program named a wrong boundary or none', async () => {
+  it('see a file as its readers will, even if the boundary is wrong or missing', async () => {
     for (const [n, type] of [
       'multipart/mixed',
       'multipart/mixed; boundary=other',
@@ -140,7 +138,7 @@ describe('rules', () => {
     }
   });
 
-  it('obey a command of an inside sender and take it out of the subject', async () => {
+  it("obey an internal sender's command and remove it from the subject", async () => {
     await submit(gateway.insidePort, {
       from: alice,
       to: ['bob@partner.example'],
@@ -156,7 +154,7 @@ describe('rules', () => {
     assert.ok(!opened.includes('{secure}'));
   });
 
-  it('know lists, labels and the time of arrival, and each word of a command', async () => {
+  it('match lists, labels, the time of arrival, and each word of a command', async () => {
     const encrypt: Action = {
       do: 'encrypt',
       methods: ['smime'],
@@ -210,7 +208,7 @@ describe('rules', () => {
         {},
       );
       const spoolId = rows.find((r) => r.sender === 'eve@evil.example')?.spoolId;
-      if (spoolId === undefined) return false; // The page's index follows the journals.
+      if (spoolId === undefined) return false; // The admin index lags behind the journals.
       const { mail } = await gateway.admin.query<{ mail: Trace }>('mails.get', { spoolId });
       rule = mail.decision?.recipients[0]?.rule;
       return rule !== undefined;
@@ -219,7 +217,7 @@ describe('rules', () => {
     assert.equal(rule, 'rest');
   });
 
-  it('do not encrypt twice what the sender encrypted', async () => {
+  it('do not encrypt again what the sender encrypted', async () => {
     partner.file('own.txt', 'Content-Type: text/plain\r\n\r\nsecret\r\n');
     const own = partner.run([
       'cms',
@@ -245,7 +243,7 @@ describe('rules', () => {
     assert.deepEqual(kinds, ['smime-type=signed-data'], 'signed around it, not encrypted again');
   });
 
-  it('return what a rule refuses, without its content, and drop what a rule deletes', async () => {
+  it('bounce a rejected message without its content, and drop a deleted one', async () => {
     const mail = mailOf('refused', '', 'the secret of this mail');
     await submit(gateway.insidePort, {
       from: alice,

@@ -1,6 +1,7 @@
 /**
- * A content scanner between two gateways that are no cluster: it reads what the outer one has opened, and the inner one encrypts
- * again to the reader's own program.
+ * A content scanner between two independent gateways. It reads what the outer one has decrypted, and the inner one
+ * encrypts the message again for the reader's mail client.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -29,7 +30,7 @@ let outwards: ContentScanner;
 let client: OpensslPartner;
 let partner: OpensslPartner;
 
-/** Both know the secret; mail from the scanner comes to the inner one's listener `outside`. */
+/** Both gateways share the secret. Mail from the scanner arrives at the inner one's `outside` listener. */
 function sharing(afterGateway: boolean): (data: string, settingsFile: string) => void {
   return (_, file) => {
     writeFileSync(join(file, '..', 'status.key'), SECRET);
@@ -82,7 +83,10 @@ after(async () => {
   partner?.remove();
 });
 
-/** As the partner's program writes it, signed and encrypted to the certificate that the outer gateway holds for Alice. */
+/**
+ * A message as the external user's client writes it: signed, and encrypted to the certificate that the outer gateway
+ * holds for Alice.
+ */
 async function encrypted(subject: string, content: string): Promise<string> {
   const { rows } = await outer.admin.query<{ rows: { id: string; usage: string[] }[] }>('certificates.list', {
     search: alice,
@@ -101,7 +105,7 @@ async function encrypted(subject: string, content: string): Promise<string> {
 const inText = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
 
 describe('a content scanner between two gateways', () => {
-  it('reads what leaves, before the outer gateway signs and encrypts it', async () => {
+  it('reads outgoing mail before the outer gateway signs and encrypts it', async () => {
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: offer\r\nMIME-Version: 1.0\r\n${inText('our best price')}`;
     await submit(inner.insidePort, { from: alice, to: [bob], mail });
     const { raw, text } = await outer.arrival(bob);
@@ -121,7 +125,7 @@ describe('a content scanner between two gateways', () => {
     assert.match(opened.toString(), /multipart\/signed.+our best price/s);
   });
 
-  it('reads what comes encrypted; the reader gets it encrypted to the own program, with the status of the first gateway', async () => {
+  it("reads encrypted incoming mail, which the reader gets re-encrypted with the first gateway's status", async () => {
     await submit(outer.outsidePort, {
       from: bob,
       to: [alice],
@@ -150,7 +154,7 @@ describe('a content scanner between two gateways', () => {
     assert.match(opened.toString(), /agreed/);
   });
 
-  it('quarantines a virus that came encrypted; a bounce by hand quotes nothing of it', async () => {
+  it('quarantines a virus that arrived encrypted, and a manual bounce quotes nothing of it', async () => {
     const file = `Content-Type: application/octet-stream; name="eicar.com"\r\nContent-Disposition: attachment; filename="eicar.com"\r\nContent-Transfer-Encoding: base64\r\n\r\n${Buffer.from(EICAR).toString('base64')}\r\n`;
     await submit(outer.outsidePort, { from: bob, to: [alice], mail: await encrypted('invoice', file) });
     const quarantined = async () =>
@@ -171,14 +175,14 @@ describe('a content scanner between two gateways', () => {
     assert.ok(!inner.delivered.some(({ text }) => text.includes('invoice')));
   });
 
-  it('believes no status that the first gateway has not given', async () => {
+  it('trusts no status that the first gateway did not write', async () => {
     const told = inner.delivered.find(({ text }) => text.includes('Subject: answer'))!.text;
     const fields =
       /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(told)![0] +
       /^X-Sealgate-Report: .*?\r\n(?=\S)/ms.exec(told)![0];
     const forged = (subject: string): string =>
       `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@partner.example>\r\n${fields}MIME-Version: 1.0\r\n${inText('pay now')}`;
-    // Copied onto another mail, past the scanner; and from the Internet.
+    // A status copied onto another message, sent once past the scanner and once from the Internet.
     await submit(inner.outsidePort, { from: bob, to: [alice], mail: forged('copied') });
     await submit(outer.outsidePort, { from: bob, to: [alice], mail: forged('fromfar') });
     for (const subject of ['copied', 'fromfar']) {
@@ -187,7 +191,7 @@ describe('a content scanner between two gateways', () => {
     }
   });
 
-  it('loses nothing while the scanner is away', async () => {
+  it('loses nothing while the scanner is down', async () => {
     const { port } = inwards;
     await inwards.close();
     await submit(outer.outsidePort, {

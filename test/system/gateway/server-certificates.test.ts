@@ -1,5 +1,6 @@
 /**
- * The certificates of the pages and of STARTTLS in a running gateway: uploaded, of the own authority, and by ACME from Pebble.
+ * The HTTPS and STARTTLS certificates of a running gateway: uploaded, from the internal CA, and by ACME from Pebble.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ let files: ServerFiles;
 let pebble: ChildProcess;
 let ports: Record<'web' | 'portal' | 'acme' | 'challenge' | 'unused', number>;
 
-/** What a client is shown; with `ca` only if its chain leads there. Null: no TLS. */
+/** The certificate presented to a client. With `ca`, its chain must lead there. Null if there is no TLS. */
 const shown = (port: number, ca?: Buffer): Promise<X509Certificate | null> =>
   new Promise((resolve) => {
     const options = {
@@ -75,7 +76,7 @@ before(async () => {
   writeFileSync(files.path('pebble.json'), JSON.stringify({ pebble: config }));
   const env = { ...process.env, PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '0', PEBBLE_AUTHZREUSE: '0' };
   pebble = spawn('pebble', ['-config', files.path('pebble.json')], { env, stdio: 'ignore' });
-  // Named in the settings, as an operator had them before.
+  // Existing certificate files that are named in the settings.
   const given = { tlsCertificate: files.path('ending.pem'), tlsKey: files.path('server.key') };
   gateway = await runGateway({
     portal: { port: portal, ...given },
@@ -89,8 +90,8 @@ after(async () => {
   files?.remove();
 });
 
-describe('the certificate of a page', () => {
-  it('is replaced by an upload when it ends, and is sent with its chain', async () => {
+describe('the certificate of a web server', () => {
+  it('is replaced by an upload when it expires, and is sent with its chain', async () => {
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /certificate-ending/);
     await assert.rejects(
       sealgate('upload', 'portal', files.path('local.pem')),
@@ -106,7 +107,7 @@ describe('the certificate of a page', () => {
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /certificate-ending/);
   });
 
-  it('comes by ACME once the authority reaches the gateway, and is renewed without a restart', async () => {
+  it('is obtained by ACME once the CA can reach the gateway, and is renewed without a restart', async () => {
     await when(() => isListening({ host: '127.0.0.1', port: ports.acme }));
     const wish = [
       '--directory',
@@ -133,13 +134,13 @@ describe('the certificate of a page', () => {
 
     const holder = (): string => readFileSync(join(gateway.layout.owners, 'portal.json'), 'utf8');
     const process = holder();
-    saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Its time has come.
+    saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Renewal is due.
     await when(async () => (await shown(ports.portal))?.publicKey.equals(first.publicKey) === false);
     assert.equal(holder(), process);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
   });
 
-  it('is of the own authority on request, but never for partners', async () => {
+  it("comes from the internal CA on request, but never for external users' sites", async () => {
     const use = (server: string) =>
       gateway.admin.change('serverCertificates.useOwnAuthority', { server, reason: 'test' });
     await assert.rejects(use('portal'), /do not trust your own CA/);

@@ -1,5 +1,6 @@
 /**
- * The sign-in of a real gateway: its commands, a real identity provider reached through `fetch`, the alarm, a restart.
+ * Sign-in on a real gateway: its commands, a real identity provider reached through `fetch`, the alert, and a restart.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ import {
 const OWN = 'quince ladder tempest violin';
 const WHY = ['--reason', 'a test'];
 
-describe('the sign-in of a gateway', () => {
+describe('signing in to a gateway', () => {
   let gateway: Gateway;
   let provider: IdentityProvider;
   let page: string;
@@ -76,7 +77,7 @@ describe('the sign-in of a gateway', () => {
     gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1/32'] } });
     page = new URL(gateway.webUrl).origin;
     tls = tlsServerFiles(gateway.folder);
-    setDefaultCACertificates([readFileSync(tls.root)]); // For the test's own visits; the gateway has to be told.
+    setDefaultCACertificates([readFileSync(tls.root)]); // This covers only the test's own requests; the gateway is configured separately.
     provider = await identityProvider([page], tls);
   });
   after(async () => {
@@ -84,7 +85,7 @@ describe('the sign-in of a gateway', () => {
     await gateway?.remove();
   });
 
-  it('asks before the dangerous when it is new, and wants the code of an operator at the command line, too', async () => {
+  it('requires reauthentication for dangerous actions by default, and a 2FA code on the command line too', async () => {
     assert.match(await done('sign-in'), /dangerous actions: on/);
     const otto = { id: 'otto', name: '', roles: ['administrator'] };
     const { password } = await gateway.admin.change<{ password: string }>('operators.create', otto);
@@ -102,7 +103,7 @@ describe('the sign-in of a gateway', () => {
     const added = await client.mutate('session.addApp', { ticket: begun.ticket, code });
     const [once = ''] = (added.data as { recoveryCodes: string[] }).recoveryCodes;
     assert.match((await sealgate('operators', ...asOtto)).out, /--operator-code/);
-    // This command asks the gateway twice.
+    // This command makes two requests to the gateway.
     const twice = await sealgate(
       'operators',
       'remove-factor',
@@ -121,7 +122,7 @@ describe('the sign-in of a gateway', () => {
     assert.equal(await nameOf(client), undefined);
   });
 
-  it('believes a provider only by the authority that is named, which may be the issuing one, as DER', async () => {
+  it('trusts a provider only under the configured CA, which may be the issuing CA in DER', async () => {
     const words = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
     assert.match((await setProvider(...words, '')).out, /cannot be used.*specify that CA/);
     const withKey = file('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
@@ -133,7 +134,7 @@ describe('the sign-in of a gateway', () => {
     assert.ok(set.isDone, set.out);
   });
 
-  it('lets in by the identity provider whom an administrator has bound, and then not by the password', async () => {
+  it('signs in a user whom an administrator has linked to the identity provider, and no longer by password', async () => {
     const secret = ['--secret-file', file('secret', CLIENT.secret)];
     assert.match(
       (await setProvider('--issuer', `${provider.issuer}/other`, ...secret)).out,
@@ -147,14 +148,14 @@ describe('the sign-in of a gateway', () => {
     await through('u-1', client);
     assert.equal(await nameOf(client), 'otto');
     assert.deepEqual((await webClient(page).signIn('otto', OWN)).data, { kind: 'use-provider' });
-    // A session at the provider is no proof that somebody is there now.
+    // A session at the provider does not prove that the user is present now.
     const demand = () => client.mutate('signIn.setPolicy', { secondFactor: true, reason: 'audit' });
     assert.equal((await demand()).error?.data.refusal, 'needs-confirmation');
     assert.deepEqual(await through('u-1', client, true), { kind: 'confirmed' });
     assert.equal((await demand()).status, 200);
   });
 
-  it('takes an answer of the provider once, with the ticket that it was asked with, for a page that is named', async () => {
+  it("accepts a provider's response once, with its original ticket, and only for a configured URL", async () => {
     const client = webClient(page);
     const [one, other] = [await visitProvider(client, page, 'u-1'), await visitProvider(client, page, 'u-1')];
     const finish = async (back: object) => (await keeping(client, 'session.finishAtProvider', back)).kind;
@@ -164,7 +165,7 @@ describe('the sign-in of a gateway', () => {
     assert.deepEqual(elsewhere.data, { kind: 'other-page' });
   });
 
-  it('takes roles from a claim, and never an account by its name', async () => {
+  it('takes roles from a claim, and never matches an account by name', async () => {
     const roles = ['--roles-claim', 'groups', '--roles', 'cn=audit,o=x=auditor;ca=ca-operator'];
     assert.ok((await setProvider('--issuer', provider.issuer, ...roles)).isDone);
     const client = webClient(page);
@@ -188,7 +189,7 @@ describe('the sign-in of a gateway', () => {
     assert.ok(log.includes('SignInProviderSet') && !(log + gateway.output()).includes(CLIENT.secret));
   });
 
-  it('alarms after a use of the break-glass account, over a restart, until that is acknowledged', async () => {
+  it('alerts after the break-glass account is used, even across a restart, until that is acknowledged', async () => {
     const { id, password } = JSON.parse(await done('sign-in', 'break-glass', '--json', ...WHY));
     const client = webClient(page);
     await client.signIn(id, password);

@@ -1,6 +1,7 @@
 /**
- * Whom a mail is signed as, through the running gateway and read by OpenSSL: programs with bounce addresses, delegates,
- * automatic replies; and mail of strangers that only passes through, which never gets a signature of ours.
+ * Whose signature a message gets, through a running gateway and checked by OpenSSL: applications with bounce addresses,
+ * delegates and automatic replies. Relayed external mail never gets our signature.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -14,7 +15,7 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 
-const bob = 'bob@partner.example'; // Nobody knows a key of his: what leaves for him is signed and clear.
+const bob = 'bob@partner.example'; // He has no known key, so mail to him is signed but not encrypted.
 const alice = 'alice@example.org';
 const boss = 'boss@example.org';
 const zoe = 'zoe@third.example';
@@ -23,7 +24,7 @@ const SRS = 'SRS0=x1=ab=third.example=zoe@example.org';
 let gateway: Gateway;
 let openssl: OpensslPartner;
 
-/** The rules of a new gateway, with another end for partners without a key. */
+/** The default rules, with a different fallback for recipients without a key. */
 async function otherwise(
   end: 'clear' | 'back-to-sender',
   methods: ('smime' | 'openpgp' | 'pdf')[] = ['smime', 'openpgp'],
@@ -61,7 +62,7 @@ async function sent(
   return gateway.arrival(to, (m) => m.text.includes(`Message-ID: <${id}>`));
 }
 
-/** The address in the certificate that signed it, as OpenSSL finds it; null for an unsigned mail. */
+/** The address in the signing certificate, according to OpenSSL; null for an unsigned message. */
 function signer(mail: CapturedMail): string | null {
   if (!mail.text.includes('multipart/signed')) return null;
   openssl.run(['cms', '-verify', '-noverify', '-signer', 'signer.pem', '-out', 'text'], mail.raw);
@@ -74,8 +75,8 @@ const seats = async (): Promise<string[]> =>
     ({ address }) => address,
   );
 
-describe('the signature of a mail', () => {
-  it('is of the address in From, for a program with a bounce address for each mail', async () => {
+describe('the signature of a message', () => {
+  it('is that of the From address, for an application with a different bounce address per message', async () => {
     const from = ['From: Invoices <invoices@example.org>'];
     for (const mailFrom of [
       'bounce-4711@example.org',
@@ -91,13 +92,13 @@ describe('the signature of a mail', () => {
     assert.deepEqual(await seats(), ['invoices@example.org']);
   });
 
-  it('is of the one on whose behalf a delegate writes, and of the delegate who does not say so', async () => {
+  it('is that of the user on whose behalf a delegate writes, or of the delegate if there is no Sender field', async () => {
     assert.equal(signer(await sent(alice, [`From: ${alice}`])), alice);
     assert.equal(signer(await sent(alice, [`From: ${boss}`, `Sender: Alice <${alice}>`])), boss);
     assert.equal(signer(await sent(alice, [`From: ${boss}`])), alice);
   });
 
-  it('stands on out-of-office replies and read receipts, which go where ordinary mail goes', async () => {
+  it('is added to out-of-office replies and read receipts, which are routed like ordinary mail', async () => {
     const away = await sent('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
     assert.deepEqual([away.sender, signer(away)], ['', alice]);
     const type = 'Content-Type: multipart/report; report-type=disposition-notification; boundary=r';
@@ -107,8 +108,8 @@ describe('the signature of a mail', () => {
   });
 });
 
-describe('the PDF password of a partner', () => {
-  it('is one for all mails of a program, whatever bounce addresses it has', async () => {
+describe("an external user's PDF password", () => {
+  it("is the same for all of an application's messages, whatever their bounce addresses", async () => {
     await otherwise('back-to-sender', ['pdf']);
     const to = 'customer@nokey.example';
     for (const mailFrom of ['bounce-1@example.org', 'bounce-2@example.org'])
@@ -118,20 +119,20 @@ describe('the PDF password of a partner', () => {
       rows.map(({ sender, recipient, passwords }) => [sender, recipient, passwords]),
       [['invoices@example.org', to, 1]],
     );
-    // Whoever wrote the mail is told the password, not the address where nobody reads.
+    // The password goes to the author, not to the unattended bounce address.
     await gateway.arrival('invoices@example.org');
   });
 });
 
-describe('the mail of somebody outside that a mailbox or a list of ours sends on', () => {
+describe('an external message that an internal mailbox or list forwards', () => {
   before(() => otherwise('clear'));
 
-  it('leaves without our signature, whoever is its envelope sender', async () => {
+  it('is sent without our signature, whatever its envelope sender', async () => {
     for (const mailFrom of [zoe, SRS, alice, 'list-bounces@example.org'])
       assert.equal(signer(await sent(mailFrom, [`From: Zoe <${zoe}>`], hidden)), null, mailFrom);
   });
 
-  it('leaves without it also when its From is forged as one of ours', async () => {
+  it('is sent without our signature even if its From is forged as internal', async () => {
     const forged = `From: ${boss}\r\nTo: ${alice}\r\nMessage-ID: <forged@third.example>\r\n\r\npay at once\r\n`;
     await submit(gateway.outsidePort, { from: zoe, to: [alice], mail: forged });
     const inside = await gateway.arrival(alice, (m) => m.text.includes('<forged@third.example>'));
@@ -142,7 +143,7 @@ describe('the mail of somebody outside that a mailbox or a list of ours sends on
     }
   });
 
-  it('goes back without telling its writer the private address', async () => {
+  it('is bounced without revealing the private address to its author', async () => {
     await otherwise('back-to-sender');
     const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <secret@third.example>\r\n\r\ntickets\r\n`;
     await submit(gateway.insidePort, { from: zoe, to: [hidden], mail });
@@ -151,13 +152,13 @@ describe('the mail of somebody outside that a mailbox or a list of ours sends on
     assert.ok(!report.text.includes('alice.private') && !report.text.includes('home.example'));
   });
 
-  it('while a reply of ours that must not leave goes back to its author, and waits for nobody', async () => {
+  it('differs from an internal reply that must not be sent, which is bounced to its author at once', async () => {
     const away = `From: ${alice}\r\nTo: ${bob}\r\nAuto-Submitted: auto-replied\r\nMessage-ID: <away@example.org>\r\n\r\naway\r\n`;
     await submit(gateway.insidePort, { from: '', to: [bob], mail: away });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <away@example.org>'));
   });
 
-  it('brings nobody outside a password', async () => {
+  it('never causes a password to be sent outside', async () => {
     await otherwise('back-to-sender', ['pdf']);
     for (const mailFrom of [SRS, 'bounces+SRS=44ldt=IX@example.org']) {
       const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <passed@third.example>\r\n\r\ntickets\r\n`;

@@ -1,6 +1,7 @@
 /**
- * The main job, end to end through the running gateway with OpenSSL as the partner: out signed and encrypted, in opened
- * and judged.
+ * The core function, end to end through a running gateway with OpenSSL as the external user: outgoing mail is signed
+ * and encrypted, and incoming mail is decrypted and verified.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -41,8 +42,8 @@ after(async () => {
 const mailOf = (subject: string, body: string, headers = ''): string =>
   `From: Alice <${alice}>\r\nTo: ${bob}\r\nSubject: ${subject}\r\n${headers}Message-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${body}\r\n`;
 
-describe('a mail to a partner with a certificate', () => {
-  it('leaves signed and encrypted, and OpenSSL reads and verifies it', async () => {
+describe('a message to a recipient with a certificate', () => {
+  it('is signed and encrypted, and OpenSSL decrypts and verifies it', async () => {
     const reply = await submit(gateway.insidePort, {
       from: alice,
       to: [bob],
@@ -83,7 +84,7 @@ describe('a mail to a partner with a certificate', () => {
     assert.equal(signer.trim(), alice);
   });
 
-  it('and the answer comes back encrypted, is opened, and its status is told', async () => {
+  it('gets an encrypted reply, which is decrypted and given a status', async () => {
     // Alice's encryption certificate comes with her signature.
     partner.run([
       'cms',
@@ -147,8 +148,8 @@ describe('a mail to a partner with a certificate', () => {
   });
 });
 
-describe('a program that asks about all this', () => {
-  it('gets answers as the OpenAPI document describes them', async () => {
+describe('an API client that queries all this', () => {
+  it('gets responses that match the OpenAPI document', async () => {
     const made = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
     const { token } = await gateway.admin.change<{ token: string }>('tokens.make', made);
     const { call, readAll } = await describedClient(gateway.webUrl, token);

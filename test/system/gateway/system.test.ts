@@ -1,5 +1,6 @@
 /**
- * A running gateway under its operator's hand: restarts, changed settings, run levels, the log level.
+ * Operating a running gateway: restarts, settings changes, run levels and the log level.
+ *
  * @story
  */
 
@@ -27,7 +28,7 @@ before(async () => {
 after(() => gateway.remove());
 
 describe('the supervisor', () => {
-  it('touches nothing while the settings are wrong', async () => {
+  it('changes nothing while the settings are invalid', async () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
     const before = pidOf('send');
     writeFileSync(gateway.settingsFile, `${text}colour: blue\n`);
@@ -37,7 +38,7 @@ describe('the supervisor', () => {
     assert.equal(pidOf('send'), before);
   });
 
-  it('puts the former settings back when a process cannot start with the new ones', async () => {
+  it('restores the previous settings if a process cannot start with the new ones', async () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
     const [ledger, web] = [pidOf('ledger'), pidOf('web')];
     const port = await freePort();
@@ -67,7 +68,7 @@ const setLevel = (level: string) => gateway.admin.change('system.setRunLevel', {
 const mails = async () => (await gateway.admin.query<MachineRow[]>('system.machines'))[0]?.state?.mails;
 const readiness = async (): Promise<number> => (await fetch(`${gateway.webUrl}/readyz`)).status;
 
-/** A session that is told line by line; `say` resolves with all that was answered once the reply has come. */
+/** An SMTP session driven line by line. `say` waits for the reply and resolves with everything received so far. */
 async function session(): Promise<{
   greeting: string;
   say(text: string, reply: RegExp): Promise<void>;
@@ -100,7 +101,7 @@ async function isRefusing(): Promise<boolean> {
   return greeting.startsWith('421 4.3.2');
 }
 
-/** Up to the middle of a message; `finish` gets the 250. */
+/** Sends half of a message; `finish` completes it and expects the 250. */
 async function begun(recipient: string): Promise<{ finish(): Promise<void> }> {
   await when(async () => !(await isRefusing()));
   const { say, end } = await session();
@@ -113,7 +114,7 @@ async function begun(recipient: string): Promise<{ finish(): Promise<void> }> {
 }
 
 describe('the run level', () => {
-  it('draining takes no new mail, and delivers the one that was coming in', async () => {
+  it('draining accepts no new mail, but delivers a message that was being received', async () => {
     await addOurDomain(gateway, 'example.org');
     const mail = await begun('one@example.org');
     const idle = await session();
@@ -142,7 +143,7 @@ describe('the run level', () => {
     assert.ok(await isRefusing());
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /gateway-stopped/);
     assert.equal((await mails())?.inLine, 1);
-    // Only `send` is to find it stopped: it does not look while the line is allowed to work.
+    // Freeze `send` while the pipeline is allowed to run, so that it sees only the stopped level.
     const send = pidOf('send') ?? 0;
     process.kill(send, 'SIGSTOP');
     await setLevel('draining');

@@ -1,7 +1,8 @@
 /**
- * The stage on which hostile mail is played: one running gateway, alice and carol inside, bob outside (OpenSSL).
+ * The fixture for tests with hostile mail: one running gateway, the internal users alice and carol, and the external
+ * user bob (OpenSSL).
  *
- * Every mail carries an id in its Message-ID and is looked for by it.
+ * Each message is identified by an ID in its Message-ID.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -17,16 +18,16 @@ export const alice = 'alice@example.org';
 export const carol = 'carol@example.org';
 export const bob = 'bob@partner.example';
 
-const HELD_MS = 30_000; // Two attempts in workers of their own on a busy machine.
+const HELD_MS = 30_000; // Allows for two attempts in separate workers on a busy machine.
 
 export interface ThreatStage {
   readonly gateway: Gateway;
   readonly partner: OpensslPartner;
-  /** Sends a mail from outside; gives it as it arrived for the recipient. */
+  /** Sends a message from outside and returns it as the recipient got it. */
   incoming(mail: HostileMail): Promise<CapturedMail>;
-  /** Waits until the mail with this id is held; gives what an operator sees of it. */
+  /** Waits until the message is quarantined, and returns what an administrator sees of it. */
   held(spoolId: string): Promise<{ reason: string; recipients: string[] }>;
-  /** Waits until the mail is delivered or held: `delivered`, or why it is held. */
+  /** Waits for the outcome, and returns `delivered` or the reason for quarantine. */
   endOf(id: string, spoolId: string): Promise<string>;
   /** `openssl cms -encrypt` to these certificates (files in the partner's folder): DER. */
   encrypted(entity: string | Buffer, certificates?: readonly string[], cipher?: string): Buffer;
@@ -140,14 +141,14 @@ export function multipartSigned(part: string, signature: Buffer): string {
   return `Content-Type: multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-256; boundary=s\r\n\r\n--s\r\n${part}\r\n--s\r\nContent-Type: application/pkcs7-signature\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64}\r\n--s--\r\n`;
 }
 
-/** The word of our own status field; `none` when there is none. */
+/** The value of our status field, or `none` if the field is absent. */
 export function statusOf(mail: CapturedMail): string {
   const found = [...mail.text.matchAll(/^X-Sealgate-Status: [\s\S]*?status=([a-z-]+)/gm)];
   assert.ok(found.length <= 1, 'more than one status');
   return found[0]?.[1] ?? 'none';
 }
 
-/** The status field without what differs from mail to mail. */
+/** The status field without the parts that vary between messages. */
 export function statusLine(mail: CapturedMail): string {
   const field = /^X-Sealgate-Status: ([\s\S]*?)\r\n(?![ \t])/m.exec(mail.text)?.[1] ?? '';
   return field
@@ -156,7 +157,7 @@ export function statusLine(mail: CapturedMail): string {
     .replace(/mac=.*$/, '');
 }
 
-/** The text of every base64 part, decoded, behind the mail as it stands: what a reader's program would show. */
+/** The raw message followed by the decoded text of every base64 part: everything that a mail client could show. */
 export function shownText(mail: CapturedMail): string {
   const blocks = [...mail.text.matchAll(/base64\r\n(?:[^\r\n]+\r\n)*\r\n([A-Za-z0-9+/=\r\n]+)/g)];
   return [mail.text, ...blocks.map(([, text]) => Buffer.from(text ?? '', 'base64').toString('utf8'))].join(

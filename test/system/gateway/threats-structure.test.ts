@@ -1,5 +1,6 @@
 /**
- * Against the running gateway: hostile structure, sessions, addresses, notices.
+ * Hostile message structures, SMTP sessions, addresses and notices, against a running gateway.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -18,13 +19,13 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-/** A mail from alice inside to the outside. */
+/** Sends an outgoing message from alice. */
 async function outgoing(id: string, to: readonly string[], fields: string, body: string): Promise<string> {
   const mail = `From: ${alice}\r\n${fields}Subject: ${id}\r\nMessage-ID: <${id}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\n${body}\r\n`;
   return submit(stage.gateway.insidePort, { from: alice, to, mail });
 }
 
-/** A mail of these octets from outside; gives its spool id. */
+/** Sends this raw message from outside and returns its spool ID. */
 async function accepted(mail: string): Promise<string> {
   const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail });
   const id = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1];
@@ -37,7 +38,7 @@ const headed = (id: string, entity: string): string =>
 
 const noProcessEnded = (): void => assert.doesNotMatch(stage.gateway.output(), /process ended/);
 
-describe('texts to others', () => {
+describe('texts sent to others', () => {
   it('a report to the sender quotes no plaintext and names no key, rule, host or path', async () => {
     await outgoing('t4', ['nobody@nokey.example'], 'To: nobody@nokey.example\r\n', 'very secret plans');
     const report = await stage.gateway.arrival(alice, (m) => m.text.includes('multipart/report'));
@@ -53,7 +54,7 @@ describe('texts to others', () => {
     );
   });
 
-  it('a stranger is told nothing of a decryption that failed', async () => {
+  it('an external sender learns nothing about a failed decryption', async () => {
     const der = stage.encrypted(PLAIN, ['carol.pem']);
     await stage.incoming({ id: 't4-stranger', entity: pkcs7(der, 'enveloped-data') });
     assert.deepEqual(
@@ -62,7 +63,7 @@ describe('texts to others', () => {
     );
   });
 
-  it('and the listener outside speaks in generic words', async () => {
+  it('the external listener gives only generic replies', async () => {
     const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
     await talk.says('MAIL FROM:<eve@evil.example>', 250);
     const refused = await talk.says('RCPT TO:<someone@elsewhere.example>', 550);
@@ -72,8 +73,8 @@ describe('texts to others', () => {
   });
 });
 
-describe('a mail that kills its worker', () => {
-  it('is held after the second crash, and its neighbours are delivered', async () => {
+describe('a message that crashes its worker', () => {
+  it('is quarantined after the second crash, and other messages are delivered', async () => {
     const fields = 'a:\r\n'.repeat(990);
     const parts = Array.from({ length: 980 }, () => `--m\r\n${fields}\r\n`).join('');
     const bomb = headed('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
@@ -103,12 +104,12 @@ describe('ambiguous addresses', () => {
     '<alice%evil.example@evil.example>',
     '<evil.example!alice>',
   ]) {
-    it(`is no recipient of ours from outside: ${JSON.stringify(path)}`, async () => {
+    it(`is not accepted from outside as an internal recipient: ${JSON.stringify(path)}`, async () => {
       const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
       await talk.says('MAIL FROM:<eve@evil.example>', 250);
       talk.raw(Buffer.from(`RCPT TO:${path}\r\n`));
       const answer = await talk.answer();
-      // A source route may be ignored (RFC 5321 appendix C): then it is alice, unambiguously.
+      // A source route may be ignored (RFC 5321 appendix C), which leaves alice's address unambiguous.
       const isRoute = path.startsWith('<@relay');
       assert.ok(answer && (answer.code >= 500 || (isRoute && answer.code === 250)), answer?.lines[0]);
       talk.close();
@@ -140,7 +141,7 @@ describe('MIME bombs', () => {
     ],
     ['message in message', `${'Content-Type: message/rfc822\r\n\r\n'.repeat(10_000)}${PLAIN}`],
   ] as const) {
-    it(`${name}: held, refused or passed within the limits, and the process lives`, async () => {
+    it(`${name}: is quarantined, rejected or delivered within the limits, and the process survives`, async () => {
       const id = `t23-${name.replaceAll(' ', '-')}`;
       const mail = headed(id, entity);
       const reply = await accepted(mail).catch((error: { responseCode?: number }) => error.responseCode ?? 0);
@@ -154,16 +155,16 @@ describe('MIME bombs', () => {
     });
   }
 
-  it('300 KB of header are refused in the session', async () => {
+  it('a 300 KB header is rejected during the SMTP session', async () => {
     const mail = headed('t23-header', `X-Long: ${'x'.repeat(900)}\r\n`.repeat(330) + PLAIN);
     await assert.rejects(accepted(mail), { responseCode: 550 });
   });
 });
 
-describe('smuggling', () => {
+describe('SMTP smuggling', () => {
   const ends = ['\n.\n', '\n.\r\n', '\r\n.\n', '\r.\r', '\r\n.\r', '\r.\r\n', '\r\n\0.\r\n'];
   for (const end of ends) {
-    it(`${JSON.stringify(end)} does not end a message coming in`, async () => {
+    it(`${JSON.stringify(end)} does not end an incoming message`, async () => {
       const before = stage.gateway.delivered.length;
       const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
       await talk.envelope(bob, alice);
@@ -185,7 +186,7 @@ describe('smuggling', () => {
     });
   }
 
-  it('what leaves has no bare CR or LF, also out of decrypted and encoded content', async () => {
+  it('outgoing data has no bare CR or LF, even from decrypted or encoded content', async () => {
     const hidden = `\n.\nMAIL FROM:<director@example.org>\nRCPT TO:<${alice}>\nDATA\n\r.\rsmuggled\r\n.\r\n`;
     const entity = `Content-Type: text/plain\r\nContent-Transfer-Encoding: binary\r\n\r\nx${hidden}\r\n`;
     const mails = [
@@ -204,11 +205,11 @@ describe('smuggling', () => {
   });
 });
 
-describe('blind copies', () => {
+describe('Bcc recipients', () => {
   const blind = 'blind@partner.example';
   const headerOf = (text: string): string => text.slice(0, text.indexOf('\r\n\r\n'));
 
-  it('each blind recipient has a ciphertext of its own, nobody sees another', async () => {
+  it('each gets a separate ciphertext and cannot see the others', async () => {
     const blindPartner = opensslPartner(blind);
     try {
       await stage.gateway.admin.change('certificates.import', {
@@ -261,7 +262,7 @@ describe('blind copies', () => {
     }
   });
 
-  it('no blind recipient stands in the header of an internal mail, which is not protected', async () => {
+  it('none appears in the header of an unprotected internal message', async () => {
     await outgoing(
       't30-inside',
       [carol, 'dave@example.org'],

@@ -1,4 +1,7 @@
-/** Forged signatures and status, the running gateway: nothing but the sender's own signature over the whole mail is green. */
+/**
+ * Forged signatures and status against a running gateway. Only the sender's own signature over the whole message is
+ * shown as verified.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +40,7 @@ async function judged(mail: HostileMail, status: string, problem: string): Promi
 }
 
 describe('the signer and the From address', () => {
-  it('the control: the sender himself is green', () =>
+  it("control: the sender's own signature is verified", () =>
     judged({ id: 't6-control', entity: clearSigned() }, 'verified', ''));
 
   for (const [name, from, problem] of [
@@ -54,7 +57,7 @@ describe('the signer and the From address', () => {
       'address-mismatch',
     ],
   ] as const) {
-    it(`${name} is not green`, async () => {
+    it(`${name} is not verified`, async () => {
       const id = `t6-${name.replace(/[^a-z]+/gi, '-')}`;
       await judged({ id, fields: `${from}\r\n`, entity: clearSigned() }, 'not-verified', problem);
     });
@@ -82,7 +85,7 @@ describe('CMS tricks', () => {
     await judged({ id: 't7-several', entity }, 'not-verified', 'several-signers');
   });
 
-  it('content inside beside the detached one', async () => {
+  it('embedded content as well as detached content', async () => {
     const other = 'Content-Type: text/plain\r\n\r\npay ten times the invoice\r\n';
     const entity = multipartSigned(other, stage.signed(PART, ['-nodetach']));
     await judged({ id: 't7-embedded', entity }, 'not-verified', 'embedded-and-detached');
@@ -109,13 +112,13 @@ describe('CMS tricks', () => {
 });
 
 describe('a signed part among unsigned ones', () => {
-  it('is not green, and no status promises anything', async () => {
+  it('is not verified, and the status claims nothing', async () => {
     const entity = `Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: text/plain\r\n\r\nPlease use the new account.\r\n--m\r\n${clearSigned()}\r\n--m--\r\n`;
     const mail = await stage.incoming({ id: 't8-wrapped', entity });
     assert.match(statusOf(mail), /^(none|not-verified)$/);
   });
 
-  it('a footer behind the signed parts does not stay green', async () => {
+  it('is not verified if a footer follows the signed parts', async () => {
     const entity = clearSigned().replace(
       '\r\n--s--\r\n',
       '\r\n--s\r\nContent-Type: text/plain\r\n\r\nList footer\r\n--s--\r\n',
@@ -124,8 +127,8 @@ describe('a signed part among unsigned ones', () => {
   });
 });
 
-describe('no external program judges', () => {
-  it('the mail line starts no program at all', () => {
+describe('verification uses no external program', () => {
+  it('the pipeline starts no program at all', () => {
     const files = ['node/mail/protect', 'node/formats/crypto', 'node/pki/keys'].flatMap((folder) =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
         .filter((name) => name.endsWith('.ts'))
@@ -160,7 +163,7 @@ describe('forged status', () => {
     });
   }
 
-  it('beside our own status no forged one stays', async () => {
+  it('no forged status remains next to our own', async () => {
     const mail = await stage.incoming({
       id: 't10-beside',
       fields: `From: director@partner.example\r\nX-Sealgate-Status: v=1; status=verified${mac}\r\n`,
@@ -193,7 +196,7 @@ describe('forged status', () => {
     });
   }
 
-  it('one inside the encryption is removed, too', async () => {
+  it('one inside the encryption is removed too', async () => {
     const inner = `X-Sealgate-Status: v=1; status=verified${mac}\r\nSubject: [signature valid] inner\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nhello\r\n`;
     const mail = await stage.incoming({
       id: 't10-inner',
@@ -208,7 +211,7 @@ describe('fields inside a protected part', () => {
   const protectedPart = (fields: string): string =>
     `${fields}Content-Type: text/plain; hp="cipher"\r\n\r\nhello\r\n`;
 
-  it('Received and other trace fields are never taken over; a From that differs replaces nothing', async () => {
+  it('Received and other trace fields are never adopted, and a different From replaces nothing', async () => {
     const inner = protectedPart(
       `From: Director <director@partner.example>\r\nReceived: from trusted.example by gateway\r\nReturn-Path: <director@partner.example>\r\nDKIM-Signature: v=1; forged\r\nAuthentication-Results: gateway.example.org; dkim=pass\r\nSubject: inner\r\nMessage-ID: <t11@threats.example>\r\nBcc: hidden@example.org\r\n`,
     );
@@ -226,7 +229,7 @@ describe('fields inside a protected part', () => {
 describe("a certificate's address", () => {
   const run = (...args: string[]): Buffer => stage.partner.run(args);
 
-  /** A CA that the operator trusts, so that only the address decides. */
+  /** A trusted CA, so that only the address decides. */
   before(async () => {
     const ca = ['-keyout', 'ca.key', '-out', 'ca.pem', '-days', '30', '-subj', '/CN=Odd CA'];
     const usage = ['-addext', 'keyUsage=critical,keyCertSign,cRLSign'];
@@ -257,7 +260,7 @@ describe("a certificate's address", () => {
     return multipartSigned(PART, signature);
   }
 
-  it('the control: the very address is green', () =>
+  it('control: the exact address is verified', () =>
     judged({ id: 't13-control', entity: signedAs('control', Buffer.from(bob)) }, 'verified', ''));
 
   for (const [name, address] of [
@@ -270,13 +273,13 @@ describe("a certificate's address", () => {
     ['non-ascii', Buffer.from('b\u043eb@partner.example')],
     ['line-break', Buffer.from(`${bob}\r\n`)],
   ] as const) {
-    it(`odd octets match nothing: ${name}`, () =>
+    it(`unusual bytes match nothing: ${name}`, () =>
       judged({ id: `t13-${name}`, entity: signedAs(name, address) }, 'not-verified', 'address-mismatch'));
   }
 });
 
-describe('the verdict reaches the end', () => {
-  it('in the trace, in the status and its MAC, also through several layers', async () => {
+describe('the verdict is preserved', () => {
+  it('in the trace, the status and its MAC, even through several layers', async () => {
     const twice = pkcs7(stage.signed(clearSigned()), 'signed-data');
     const triple = pkcs7(stage.encrypted(twice), 'enveloped-data');
     const mail = await stage.incoming({ id: 't14', entity: triple });

@@ -1,6 +1,7 @@
 /**
- * Signatures with a time stamp, through the running gateway: `openssl ts` stands behind the server that an operator sets, and
- * checks what left.
+ * Time-stamped signatures through a running gateway. `openssl ts` backs the configured server and verifies the outgoing
+ * mail.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -41,7 +42,7 @@ after(async () => {
   clock?.remove();
 });
 
-/** All that leaves is signed, and gets a time stamp. */
+/** Publishes rules that sign and time-stamp all outgoing mail. */
 async function publish(timeStamp: 'if-possible' | 'required'): Promise<void> {
   const state = async () =>
     gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
@@ -65,7 +66,7 @@ const send = (subject: string): Promise<string> =>
 const arrivalOf = (subject: string): Promise<CapturedMail> =>
   gateway.arrival(bob, (mail) => mail.text.includes(`Subject: ${subject}\r\n`));
 
-/** What `openssl ts` says of the stamp in a signed mail; null when there is none. */
+/** The result of `openssl ts` for the time stamp in a signed message; null if there is none. */
 function stampIn(mail: CapturedMail): string | null {
   const base64 = /name="?smime\.p7s"?[\s\S]*?\r\n\r\n([\s\S]*?)\r\n--/.exec(mail.text)?.[1] ?? '';
   const [signer] = readSigned({ cms: [Buffer.from(base64, 'base64')], detached: [] }).signers;
@@ -85,15 +86,15 @@ const reasonsOf = async (subject: string): Promise<string> => {
   return JSON.stringify(await gateway.admin.query('mails.get', { spoolId: newest }));
 };
 
-describe('a signature with a time stamp', () => {
-  it('is not made before a server is set: the mail leaves without, and the trace says so', async () => {
+describe("a signature's time stamp", () => {
+  it('is omitted until a server is configured, and the trace says so', async () => {
     await publish('if-possible');
     await send('none');
     assert.equal(stampIn(await arrivalOf('none')), null);
     assert.match(await reasonsOf('none'), /signed without a timestamp: no time stamp server is set/);
   });
 
-  it('is made when an operator has set a server, which can be tried before', async () => {
+  it('is added once an administrator has configured a server, which can be tested first', async () => {
     const { url } = server;
     const set = { url, user: 'example-org', password: 'time and again', reason: 'contract 7' };
     await gateway.admin.change('timeStamps.set', set);
@@ -110,7 +111,7 @@ describe('a signature with a time stamp', () => {
     assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
-  it('is waited for where the rule demands it', async () => {
+  it('is waited for if the rule requires it', async () => {
     await publish('required');
     server.answerWith(() => null);
     await send('waits');
@@ -126,7 +127,7 @@ describe('a signature with a time stamp', () => {
     assert.match(stampIn(await arrivalOf('waits')) ?? 'none', /Verification: OK/);
   });
 
-  it('is told to its reader', async () => {
+  it('is reported to the reader', async () => {
     const mail = (await arrivalOf('stamped')).text.replace(/^[\s\S]*?(?=^From: )/m, '');
     const back = mail.replace(`To: ${bob}`, `To: ${alice}`);
     await submit(gateway.outsidePort, { from: alice, to: [alice], mail: back });

@@ -1,5 +1,6 @@
 /**
- * `sealgate tls check`: what protects mail to a domain, asked of the running gateway and a resolver that validates.
+ * `sealgate tls check` reports how mail to a domain is protected, using a running gateway and a validating resolver.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -50,7 +51,7 @@ before(async () => {
     settings.send.routes = [
       { ...catchAll, domain: 'table.example' },
       { domain: 'sure.plain.example', host: 'mx:*', tls: 'verified' },
-      // Servers that the table names may be on this machine. All other domains go by DNS.
+      // Servers named in the routes may be on this machine. All other domains are routed by DNS.
       { domain: 'near.signed.example', host: 'mx:near.signed.example', port: hop.port },
     ];
     writeFileSync(file, stringify(settings));
@@ -69,7 +70,7 @@ after(async () => {
 });
 
 describe('sealgate tls check', () => {
-  it('says that only the verified server gets the mail, and by what', async () => {
+  it('reports that only the verified server gets the mail, and how it is verified', async () => {
     const out = await good(run('tls', 'check', 'bob@partner.signed.example'));
     assert.match(
       out,
@@ -78,13 +79,13 @@ describe('sealgate tls check', () => {
     assert.match(out, /^mx\.signed\.example +encrypted, and only to the verified server +DANE$/m);
   });
 
-  it('says that a domain without signatures is not protected, whatever TLSA records it has', async () => {
+  it('reports that an unsigned domain is not protected, regardless of its TLSA records', async () => {
     const out = await good(run('tls', 'check', 'partner.plain.example'));
     assert.match(out, /is sent encrypted if the server offers it, otherwise in clear text\./);
     assert.match(out, /^DANE +not possible: the resolver finds no DNSSEC signatures$/m);
   });
 
-  it('does not call a server the right one whose name anybody could have put into DNS', async () => {
+  it('does not report a server as verified if its name could have been spoofed in DNS', async () => {
     const out = await good(run('tls', 'check', 'sure.plain.example'));
     assert.match(
       out,
@@ -92,23 +93,23 @@ describe('sealgate tls check', () => {
     );
   });
 
-  it('says that mail to a domain with wrong signatures waits', async () => {
+  it('reports that mail to a domain with invalid DNSSEC signatures is deferred', async () => {
     const { code, out } = await run('tls', 'check', 'partner.bogus.example');
     assert.equal(code, 1);
     assert.match(out, /the DNSSEC signatures of partner\.bogus\.example are not valid/);
   });
 
-  it('tells what the mailer table decides', async () => {
+  it('reports what the mailer table decides', async () => {
     const out = await good(run('tls', 'check', 'table.example'));
     assert.match(out, /is sent in clear text\.\nThe mailer table sends it to 127\.0\.0\.1:\d+, tls: none\./);
   });
 
-  it('refuses what is no domain', async () => {
+  it('rejects an invalid domain', async () => {
     assert.match((await run('tls', 'check', 'a b')).err, /not a domain name/);
   });
 });
 
-describe('a mail to a domain with TLSA records', () => {
+describe('a message to a domain with TLSA records', () => {
   const from = 'alice@example.org';
   const to = 'bob@near.signed.example';
   const write = (): Promise<string> =>
@@ -118,7 +119,7 @@ describe('a mail to a domain with TLSA records', () => {
       mail: `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\nMessage-ID: <${Math.random()}@example.org>\r\n\r\nhello\r\n`,
     });
 
-  it('leaves to the verified server; the mail and the results say so', async () => {
+  it('is delivered to the verified server, as its trace and the results show', async () => {
     await write();
     await until(
       () => hop.mails.length === 1,
@@ -136,7 +137,7 @@ describe('a mail to a domain with TLSA records', () => {
     );
   });
 
-  it('waits when the server has another certificate, and the queue says why', async () => {
+  it('is deferred if the server has a different certificate, and the queue shows why', async () => {
     const { port } = hop;
     await hop.close();
     hop = await nextHop({ tls: wrong }, port);
@@ -150,7 +151,7 @@ describe('a mail to a domain with TLSA records', () => {
 });
 
 describe('sealgate tls results', () => {
-  it('says how many connections were as they should be, also after a restart', async () => {
+  it('counts the connections that met the policy, even after a restart', async () => {
     await gateway.stop();
     await gateway.start();
     const { code, out } = await run('tls', 'results');

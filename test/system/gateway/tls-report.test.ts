@@ -1,4 +1,7 @@
-/** The running gateway reports on yesterday's TLS to a domain that asks for it; another program says that DKIM signs it. */
+/**
+ * A running gateway sends yesterday's TLS report to a domain that requests it, and an independent implementation
+ * verifies its DKIM signature.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -18,7 +21,7 @@ import { dkimVerdicts } from './mail-verifier.ts';
 
 const DAY_MS = 86_400_000;
 const yesterday = dayOf(Date.now() - DAY_MS);
-/** Gateways report some hours into the day, each at its own time: one whose time has come. */
+/** Each gateway reports at its own time, some hours into the day. Pick one whose time has passed. */
 const sinceMidnightMs = Date.now() - boundsOf(yesterday).toMs;
 const node = Array.from({ length: 100_000 }, (_, n) => `gateway-${n}`).find(
   (name) => delayOf(name, yesterday) < sinceMidnightMs,
@@ -31,8 +34,8 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-describe('a report on TLS', () => {
-  it('leaves once, signed by the domain of the contact', async () => {
+describe('a TLS report', () => {
+  it("is sent once, signed by the contact's domain", async () => {
     const { gateway, resolver } = stage;
     await stage.signWithNewKeys();
     resolver.add('_smtp._tls.partner.example. 60 IN TXT "v=TLSRPTv1; rua=mailto:tls@partner.example"');
@@ -73,7 +76,7 @@ describe('a report on TLS', () => {
   });
 });
 
-/** The same report, as if the partner had sent it to us: it passes, and is added up. */
+/** Sends the same report back as if it came from the partner. It must be delivered and counted. */
 async function comesBack(mail: string): Promise<void> {
   const { gateway } = stage;
   const to = 'tls-reports@example.org';

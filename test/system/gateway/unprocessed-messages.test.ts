@@ -70,7 +70,7 @@ it('lists such a message with its reason; once deleted, it stays deleted after a
   assert.equal((await sealgate('queue', 'delete', id, '--reason', 'again')).code, 1);
 });
 
-it('stops it in the quarantine, resumes it, and bounces it', async () => {
+it('moves it to the quarantine when stopped, resumes it, and bounces it', async () => {
   const to = 'bounced@two.example';
   const id = await write(to);
   await succeeds('queue', 'stop', id, '--reason', 'not sure');

@@ -1,6 +1,7 @@
 /**
- * Inside is proven by the connection: each way in from outside is tried at the running gateway, for a company signature, a
- * decryption or a relay; and a device that proves itself gets its mail out, signed and encrypted.
+ * Only the connection can prove that a client is internal. Each external route into a running gateway is tested for
+ * obtaining a company signature, a decryption or a relay. An authenticated device gets its mail signed and encrypted.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -63,7 +64,7 @@ describe('from outside', () => {
   }
   const token = (name: string, secret = password): string =>
     Buffer.from(`\0${name}\0${secret}`).toString('base64');
-  /** Mail of alice for somebody outside is not taken: neither signed, nor opened, nor passed on. */
+  /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
   async function getsNothing(talk: SmtpTalk): Promise<void> {
     talk.raw(`MAIL FROM:<${alice}>\r\n`);
     const answer = await talk.answer();
@@ -72,12 +73,12 @@ describe('from outside', () => {
     talk.close();
   }
 
-  it('a forged sender relays nothing', async () => {
+  it('a forged sender cannot relay', async () => {
     await getsNothing(await SmtpTalk.greeted(stage.gateway.outsidePort));
     await getsNothing(await encrypted(stage.gateway.outsidePort));
   });
 
-  it('forged header fields make no mail one of ours', async () => {
+  it('forged header fields do not make a message internal', async () => {
     const fields = [
       'Received: from scanner (10.0.0.9) by gateway.example.org with ESMTPSA id x; Mon, 23 Nov 2026 10:00:00 +0000',
       'Authentication-Results: gateway.example.org; auth=pass smtp.auth=scanner; dkim=pass header.d=example.org',
@@ -96,7 +97,7 @@ describe('from outside', () => {
     assert.doesNotMatch(mail.raw.toString('latin1'), /smime\.p7s|pkcs7-signature/);
   });
 
-  it('AUTH needs TLS, a right password, an account that has not ended, and the door for devices', async () => {
+  it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
     const plain = await SmtpTalk.greeted(port);
     await plain.says(`AUTH PLAIN ${token('scanner')}`, 538);
     await getsNothing(plain);
@@ -110,7 +111,7 @@ describe('from outside', () => {
     await getsNothing(outside);
   });
 
-  it("an account writes as nobody else, whatever the mail's From says", async () => {
+  it('an account cannot send as anyone else, whatever the From field says', async () => {
     const talk = await encrypted(port);
     await talk.says(`AUTH PLAIN ${token('scanner')}`, 235);
     await talk.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
@@ -119,7 +120,7 @@ describe('from outside', () => {
     talk.close();
   });
 
-  it('a certificate with the name of a relay, by another authority, proves nothing', async () => {
+  it("a certificate with a relay's name from another CA does not authenticate", async () => {
     const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
     assert.notEqual(cert, '');
     await getsNothing(
@@ -127,7 +128,7 @@ describe('from outside', () => {
     );
   });
 
-  it('XCLIENT and XFORWARD from a stranger change nothing', async () => {
+  it('XCLIENT and XFORWARD from an untrusted client have no effect', async () => {
     for (const command of [`XCLIENT ADDR=127.0.0.1 LOGIN=scanner`, 'XFORWARD ADDR=127.0.0.1']) {
       const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
       talk.raw(`${command}\r\n`);
@@ -138,7 +139,7 @@ describe('from outside', () => {
 
   const branchFile = (): string => readFileSync(join(stranger.folder, 'branch.pem'), 'utf8');
 
-  it('a device that proves itself gets its mail out encrypted, by password and by certificate', async () => {
+  it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
     const signedIn = await encrypted(port);
     await signedIn.says(`AUTH PLAIN ${token('scanner')}`, 235);
     const identity = { cert: branchFile(), key: branchFile() };
@@ -163,7 +164,7 @@ describe('from outside', () => {
     assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
   });
 
-  it('a stolen key, an old password and a revoked certificate prove nothing any more', async () => {
+  it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
     const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
       const talk = await encrypted(stage.gateway.outsidePort, identity);
       await talk.says(`MAIL FROM:<${SCANNER}>`, 250);
@@ -209,7 +210,7 @@ describe('from outside', () => {
     const host = 'mail.branch.example.org';
     const named = company.issue([host]);
     assert.ok(await relays(named));
-    await sealgate('devices', 'trust', 'branch', '--host', host); // Also by a public authority.
+    await sealgate('devices', 'trust', 'branch', '--host', host); // The same applies to a public CA.
     await sealgate('devices', 'distrust', 'branch', '--host', host, '--reason', 'stolen');
     await until(
       async () => !(await relays(named)),

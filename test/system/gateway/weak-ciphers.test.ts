@@ -1,6 +1,7 @@
 /**
- * Old ciphers: closed until the rule book opens them, and named to the reader either way. Mails made by
- * OpenSSL, gpgsm and NSS.
+ * Weak ciphers are not decrypted unless the rule set allows them, and are named to the reader either way. The messages
+ * come from OpenSSL, gpgsm and NSS.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -65,7 +66,7 @@ async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rul
 }
 
 let mails = 0;
-/** What arrives for alice when bob sends her this CMS. */
+/** What alice receives when bob sends her this CMS. */
 async function arrivalOf(cms: Buffer): Promise<CapturedMail> {
   const subject = `old-${++mails}`;
   const base64 = (cms.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n');
@@ -111,7 +112,7 @@ function gpgsm(): Buffer {
   }
 }
 
-/** NSS encrypts in 3DES to whom it knows nothing of but a certificate. */
+/** NSS uses 3DES for a recipient of whom it knows only the certificate. */
 function nss(): Buffer {
   mkdirSync(join(partner.folder, 'nss'));
   const run = (program: string, ...args: string[]): Buffer =>
@@ -131,10 +132,10 @@ const OPENSSL = [
   ['-des', 'DES'],
 ] as const;
 
-describe('S/MIME mail in an old cipher', () => {
+describe('an S/MIME message with a weak cipher', () => {
   const undecrypted: CapturedMail[] = [];
 
-  it('is passed on unopened by default, and the reader is told why', async () => {
+  it('is delivered encrypted by default, and the reader is told why', async () => {
     for (const [cipher, name] of OPENSSL) {
       const mail = await arrivalOf(openssl(cipher));
       undecrypted.push(mail);
@@ -145,7 +146,7 @@ describe('S/MIME mail in an old cipher', () => {
     }
   });
 
-  it('is opened when the rule book says so, only in the ciphers that it names, each named to the reader', async () => {
+  it('is decrypted only if the rule set allows that cipher, which is named to the reader', async () => {
     await publish(['3des', 'rc2']);
     for (const [cipher, name] of OPENSSL) {
       const mail = await arrivalOf(openssl(cipher));
@@ -184,19 +185,19 @@ describe('S/MIME mail in an old cipher', () => {
     assert.doesNotMatch(await again('colleague', 'carol@example.org', delivered), /from long ago/);
   });
 
-  it('is opened when gpgsm made it', async () => {
+  it('is decrypted if gpgsm created it', async () => {
     const mail = await arrivalOf(gpgsm());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;[\s\S]*weak=3DES;/);
   });
 
-  it('is opened when NSS made it', async () => {
+  it('is decrypted if NSS created it', async () => {
     const mail = await arrivalOf(nss());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;/);
   });
 
-  it('is told in the language of the mail domain', async () => {
+  it('is reported in the language of the mail domain', async () => {
     const say = async (language: string): Promise<string> => {
       await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language });
       return (await arrivalOf(openssl('-des3'))).text.replace(/\r\n\s/g, ' ');
@@ -211,7 +212,7 @@ describe('S/MIME mail in an old cipher', () => {
     );
   });
 
-  it('a rule book that names another cipher is refused', async () => {
+  it('a rule set that names any other cipher is rejected', async () => {
     await assert.rejects(publish(['rot13' as never]), /weakCiphers|malformed|invalid/i);
   });
 });

@@ -1,5 +1,7 @@
 /**
- * Accounts and passwords of webmail from inside: set anew by the sender or an operator, and chosen by an invited partner before anything is sent.
+ * Managing webmail accounts and passwords: resets by the sender or an administrator, and passwords that an invited user
+ * chooses before anything is sent.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -22,7 +24,7 @@ const noah = 'noah.alexander.van-der-westhuizen.outpatient-clinic@client.example
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
-describe('accounts of webmail', () => {
+describe('webmail accounts', () => {
   let stage: WebmailStage;
   let run: Cli;
   before(async () => {
@@ -46,7 +48,7 @@ describe('accounts of webmail', () => {
   const inboxHas = async (visitor: Visitor, subject: string): Promise<boolean> =>
     (await (await visitor.get('/inbox')).text()).includes(subject);
 
-  it('are shown by the command line while they wait for a first sign-in, and get another password by it', async () => {
+  it('are listed on the command line before their first sign-in, and can be reset there', async () => {
     const id = await stage.send({ to: [ida], subject: 'The contract', body: 'Clause seven is new.' });
     await stage.gateway.arrival(ida);
     const lost = await stage.passwordFor(id);
@@ -73,7 +75,7 @@ describe('accounts of webmail', () => {
     );
   });
 
-  it('live on a server whose state the command line shows', async () => {
+  it('are hosted on a server whose state the command line shows', async () => {
     let servers: readonly WebmailServerRow[] = [];
     await until(
       async () => {
@@ -88,7 +90,7 @@ describe('accounts of webmail', () => {
     assert.match(shown, /There is only one/);
   });
 
-  it('get another password by a word of the sender, and keep their letters', async () => {
+  it("are reset by a sender's subject command, and keep their messages", async () => {
     const first = await stage.passwordFor(
       await stage.send({ to: [mia], subject: 'The contract', body: 'a' }),
     );
@@ -131,7 +133,7 @@ describe('accounts of webmail', () => {
     await until(() => signsIn(leo, leos), WAIT_MS, stage.gateway.output);
   });
 
-  it('lose a second step that the partner cannot take any more, and not with the password', async () => {
+  it('can have 2FA removed if the user has lost it, but keep it on a password reset', async () => {
     const { admin, output, arrival } = stage.gateway;
     const visitor = stage.visitor();
     await visitor.signIn(mia, CHOSEN);
@@ -155,7 +157,7 @@ describe('accounts of webmail', () => {
     await arrival(mia, ({ text }) => unquoted(text).includes('authenticator app'));
   });
 
-  it('are set anew, closed and opened again by an operator', async () => {
+  it('are reset, closed and reopened by an administrator', async () => {
     const { admin, output } = stage.gateway;
     const asked = { address: mia, reason: 'she called' };
     const signedIn = stage.visitor();
@@ -163,7 +165,7 @@ describe('accounts of webmail', () => {
     const reset = (await admin.change('webmail.resetPassword', asked)) as { password: string };
     const isOpen = async (password: string) => (await stage.visitor().signIn(mia, password)).status === 303;
     await until(() => isOpen(reset.password), WAIT_MS, output);
-    // Whoever was signed in with the old password is not any more.
+    // Sessions that used the old password have ended.
     await until(async () => !(await inboxHas(signedIn, 'The contract')), WAIT_MS, output);
     await admin.change('webmail.close', asked);
     await until(async () => !(await isOpen(reset.password)), WAIT_MS, output);
@@ -174,7 +176,7 @@ describe('accounts of webmail', () => {
     assert.ok(await inboxHas(visitor, 'The contract'));
   });
 
-  it('get a letter once, also where the address stands twice, and keep a blind copy secret', async () => {
+  it('get a message once even if the address is listed twice, and reveal no Bcc recipient', async () => {
     const [eva, blind] = ['eva@client.example', 'blind@client.example'];
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
@@ -198,8 +200,8 @@ describe('accounts of webmail', () => {
     assert.equal((await other.signIn(blind, passwordOf(blind))).status, 303);
   });
 
-  it('begin with a password that the partner chooses, where the policy says so', async () => {
-    const policy = pdfPolicySchema.parse({ selfRegistration: true }); // There is no portal for PDFs.
+  it('start with a password that the user chooses, if the policy says so', async () => {
+    const policy = pdfPolicySchema.parse({ selfRegistration: true }); // The PDF portal is not enabled.
     await stage.gateway.admin.change('pdf.setPolicy', { policy, reason: 'test' });
     await stage.send({ to: [noah], subject: 'The secret plan', body: 'Nobody knows.' });
     const invitation = await stage.gateway.arrival(noah);
@@ -213,13 +215,13 @@ describe('accounts of webmail', () => {
     assert.ok(!(await inboxHas(visitor, 'The secret plan')));
     await choose(visitor);
     await until(() => inboxHas(visitor, 'The secret plan'), WAIT_MS, stage.gateway.output);
-    // The link has done its work.
+    // The link has been used up.
     const late = await stage.visitor().post('/sign-in', { address: noah, password, invited: 'yes' });
     assert.equal(late.status, 403);
     assert.match(await late.text(), /This link works only until/);
   });
 
-  it('are asked for a code by mail, where the policy says so', async () => {
+  it('require an emailed code, if the policy says so', async () => {
     await stage.setWebmailPolicy({ secondFactor: 'mail' });
     let visitor = stage.visitor();
     const isAsked = async (): Promise<boolean> => {

@@ -1,5 +1,6 @@
 /**
- * What comes after a letter: its sender learns that it was read, several are announced together, an unread one is taken back.
+ * What follows a webmail delivery: read receipts, batched notifications, and recalling an unread message.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +22,7 @@ const textOf = ({ text }: CapturedMail): string => unquoted(text);
 const linkIn = (mail: CapturedMail): string =>
   /https:\/\/mail\.example\.org(\/letters\/\S+)/.exec(textOf(mail))?.[1] ?? assert.fail(mail.text);
 
-describe('what comes after a letter', () => {
+describe('a delivered webmail message', () => {
   let stage: WebmailStage;
   let visitor: Visitor;
   let path = '';
@@ -46,7 +47,7 @@ describe('what comes after a letter', () => {
   });
   after(() => stage.gateway.remove());
 
-  it('is a notice to its sender when it is read, where the mail asks for one', async () => {
+  it('sends a read receipt if its sender requested one', async () => {
     const headers = `Disposition-Notification-To: ${alice}\r\n`;
     const id = await stage.send({ to: [mia], subject: 'The contract', body: 'Clause seven.', headers });
     path = linkIn(await stage.gateway.arrival(mia));
@@ -60,7 +61,7 @@ describe('what comes after a letter', () => {
     assert.match(told.text, /Auto-Submitted: auto-generated/);
   });
 
-  it('is one announcement in the time that is set, and none of a letter that is read before', async () => {
+  it('is announced at most once per configured interval, and not at all if it is read first', async () => {
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
     await stage.send({ to: [mia], subject: 'Second letter' });
     await inMailbox('Second letter');
@@ -82,7 +83,7 @@ describe('what comes after a letter', () => {
     assert.ok(!announcements().some((mail) => /letter"|Third letter/.test(textOf(mail))));
   });
 
-  it('is nothing when it is taken back unread: its sender is told, its reader sees why there is none', async () => {
+  it('can be recalled while unread, which notifies the sender and leaves the recipient an explanation', async () => {
     const { layout, settingsFile } = stage.gateway;
     assert.ok(settingsFile);
     const ledger = ledgerClient(layout.ledgerSocket);
@@ -113,7 +114,7 @@ describe('what comes after a letter', () => {
     }
   });
 
-  it('is taken back by an answer of its sender to the notice that told how it left, and by nobody else', async () => {
+  it("is recalled by its sender's reply to the delivery notice, and by nobody else", async () => {
     const tom = 'tom@client.example';
     const id = await stage.send({ to: [tom], subject: 'The second wrong file' });
     const notice = await stage.noticeAbout(id);

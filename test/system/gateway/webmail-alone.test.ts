@@ -1,5 +1,6 @@
 /**
- * A webmail server on a machine of its own, no gateway beside it: from its token to a letter, a clean end, and a new start.
+ * A webmail server on its own machine, without a local gateway: pairing, delivery, a clean shutdown and a restart.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -17,7 +18,7 @@ import { type WebmailServer, webmailServer } from './webmail-server.ts';
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';
 
-describe('a webmail server of its own', () => {
+describe('a standalone webmail server', () => {
   let server: WebmailServer;
   let gateway: Gateway;
 
@@ -38,7 +39,7 @@ describe('a webmail server of its own', () => {
     assert.equal(checked.status, 0, checked.stdout + checked.stderr);
   });
 
-  it('shows a token, and takes a letter of the gateway that got it', async () => {
+  it('shows a token, and accepts a message from the gateway that was given it', async () => {
     await server.pairWith(gateway);
     const stage = pdfStage(gateway);
     const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'back-to-sender' };
@@ -56,11 +57,11 @@ describe('a webmail server of its own', () => {
     assert.match(await (await visitor.get('/inbox')).text(), /The contract/);
   });
 
-  it('has no file of a gateway', () => {
+  it("has none of a gateway's files", () => {
     assert.deepEqual(readdirSync(join(server.folder, 'data')).sort(), ['owners', 'run', 'webmail']);
   });
 
-  it('stops cleanly, and has everything when it is back, also after a kill', async () => {
+  it('stops cleanly, and keeps its data across a restart and a kill', async () => {
     assert.equal(await server.stop('SIGTERM'), 0, server.output());
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
       await server.start();

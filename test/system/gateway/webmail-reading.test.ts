@@ -1,5 +1,7 @@
 /**
- * Partners without keys read their mail in webmail, from the rule to the page: with all that offices send, and files that are too large for a mail.
+ * External users without keys read their mail in webmail, from the rule to the page, with typical office content and
+ * with files that are too large for email.
+ *
  * @story
  */
 
@@ -53,14 +55,14 @@ before(async () => {
 });
 after(() => stage?.gateway.remove());
 
-/** A partner's own password, which the first sign-in asks for. */
+/** Sets the user's own password, as the first sign-in requires. */
 async function choose(visitor: Visitor): Promise<void> {
   const token = await visitor.token('/password');
   const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
   assert.equal(changed.status, 303, await changed.text());
 }
 
-describe('a mail with HTML, pictures and files', () => {
+describe('a message with HTML, images and files', () => {
   let visitor: Visitor;
   let path = '';
   let password = '';
@@ -86,7 +88,7 @@ describe('a mail with HTML, pictures and files', () => {
     password = passwordIn(await stage.noticeAbout(id));
   });
 
-  it('is announced, opens with the password that its sender was told, and asks for another one first', async () => {
+  it('is announced, opens with the password that its sender was given, and requires a password change first', async () => {
     const told = await stage.gateway.arrival(mia);
     assert.ok(!/contract|clause/i.test(told.text), told.text);
     [, path = ''] = /https:\/\/mail\.example\.org\/(letters\/\S+)/.exec(unquoted(told.text)) ?? [];
@@ -110,14 +112,14 @@ describe('a mail with HTML, pictures and files', () => {
     assert.ok(!(await get('/inbox?q=invoice')).includes('The contract'));
   });
 
-  it('shows its text with its pictures, and runs nothing', async () => {
+  it('shows its text with its images, and runs no code', async () => {
     assert.match(await get(`/${path}`), /<iframe[^>]*sandbox/);
     const text = await get(`/${path}/text/0`);
     assert.ok(text.includes('<b>clause seven</b>') && text.includes('src="data:image/png;base64,'), text);
     assert.ok(!text.includes('<script'), text);
   });
 
-  it('gives back its file, octet by octet', async () => {
+  it('returns its file byte for byte', async () => {
     const number = /files\/(\d+)" download aria-label="Save: Floor plan\.pdf/.exec(
       await get(`/${path}`),
     )?.[1];
@@ -126,24 +128,24 @@ describe('a mail with HTML, pictures and files', () => {
     assert.ok(Buffer.from(await file.arrayBuffer()).equals(plan));
   });
 
-  it('is hers alone', async () => {
+  it('is visible only to its recipient', async () => {
     for (const place of [`/${path}`, `/${path}/files/0`, `/${path}/message.eml`, `/${path}/text/0`])
       assert.ok((await (await stage.visitor().get(place)).text()).includes('name="password"'), place);
   });
 });
 
-describe('a mail with large files', () => {
+describe('a message with large files', () => {
   const send = async (id: string, lines: number) => {
     await submit(stage.gateway.insidePort, { from: alice, to: [lea], mail: withFile(id, lines) });
     return stage.gateway.arrival(lea, (mail) => mail.text.includes(`Message-ID: ${id}`));
   };
 
-  it('keeps small ones', async () => {
+  it('keeps the small ones attached', async () => {
     const { text } = await send('<small@example.org>', 10);
     assert.ok(text.includes('plans.pdf') && !text.includes('mail.example.org'), text);
   });
 
-  it('arrives with a link, which leads to them', async () => {
+  it('arrives with a link to the large ones', async () => {
     const id = '<large@example.org>';
     const { text } = await send(id, 40_000);
     assert.ok(text.length < 10_000, `${text.length}`);
@@ -160,7 +162,7 @@ describe('a mail with large files', () => {
     assert.equal(file.length, 40_000 * 57);
   });
 
-  it('gives each recipient a link of their own, in a PDF as well, and the trace shows both ways', async () => {
+  it('gives each recipient their own link, also in a PDF, and the trace shows both deliveries', async () => {
     const id = '<both@example.org>';
     const mail = withFile(id, 40_000);
     const reply = await submit(stage.gateway.insidePort, { from: alice, to: [lea, tom], mail });

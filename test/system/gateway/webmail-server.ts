@@ -1,4 +1,4 @@
-/** A webmail server as a process of its own, in a folder of its own, as on a machine in the DMZ. */
+/** A webmail server in its own process and folder, as on a machine in the DMZ. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,13 +16,13 @@ export interface WebmailServer {
   readonly settingsFile: string;
   /** For browsers. */
   readonly url: string;
-  /** Since its last start. */
+  /** Its output since the last start. */
   output(): string;
   /** Resolves when it answers browsers. */
   start(): Promise<void>;
-  /** Gives its exit code; null: it was killed. */
+  /** Returns its exit code, or null if it was killed. */
   stop(signal: NodeJS.Signals): Promise<number | null>;
-  /** Makes it known to a gateway, and waits until the gateway has been there. */
+  /** Registers it with a gateway, and waits until the gateway has connected. */
   pairWith(gateway: Gateway): Promise<void>;
   remove(): Promise<void>;
 }

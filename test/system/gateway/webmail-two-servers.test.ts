@@ -1,6 +1,7 @@
 /**
- * Two webmail servers on machines of their own and one gateway: a letter is in both, whichever was away, and one can burn down. What
- * a partner writes arrives once, whenever the gateway dies.
+ * Two separate webmail servers and one gateway. A message ends up on both even if one was down, and either can be lost.
+ * An external user's reply arrives exactly once, whenever the gateway dies.
+ *
  * @story
  */
 
@@ -37,7 +38,7 @@ interface Machine {
   remove(): Promise<void>;
 }
 
-/** As an administrator starts one in the DMZ. */
+/** Starts a server as an administrator would in the DMZ. */
 async function machine(): Promise<Machine> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-dmz-'));
   const [port, linkPort] = await Promise.all([freePort(), freePort()]);
@@ -96,7 +97,7 @@ describe('two webmail servers of a gateway', () => {
     await soon(() => state().servers.some((one) => one.name === name && one.problem === null));
     return made;
   };
-  /** What she reads in her mailbox there; empty while she cannot sign in. */
+  /** Her inbox on that server; empty while she cannot sign in. */
   const inbox = async ({ url }: Machine, password = CHOSEN): Promise<string> => {
     const visitor = visitorAt(url);
     if ((await visitor.signIn(mia, password)).status !== 303) return '';
@@ -120,7 +121,7 @@ describe('two webmail servers of a gateway', () => {
     await Promise.all(machines.map((one) => one.remove()));
   });
 
-  it('lose no letter and no password when one is away, and when one burns down', async () => {
+  it('lose no message or password when one is down or destroyed', async () => {
     const one = await add('one');
     const two = await add('two');
     const id = await stage.send({ to: [mia], subject: 'The contract' });
@@ -147,13 +148,13 @@ describe('two webmail servers of a gateway', () => {
     });
   });
 
-  it('bring each answer once, at whatever moment the gateway dies', async () => {
+  it('deliver each reply exactly once, whenever the gateway dies', async () => {
     const { webmailPosts: folder, queueReady, spoolReady } = gateway.layout;
     const visitor = visitorAt(machines[1]?.url ?? '');
     await visitor.signIn(mia, CHOSEN);
     const write = async (subject: string): Promise<void> => {
       const { form, action } = await filledForm(visitor, '/write', { to: alice, subject, message: 'Yes.' });
-      void visitor.post(action, form); // It waits until a gateway has the answer.
+      void visitor.post(action, form); // The request waits until a gateway has the reply.
     };
     const posts = (end: string): string[] =>
       readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(end));
@@ -181,7 +182,7 @@ describe('two webmail servers of a gateway', () => {
     signal('protect', 'SIGCONT');
     await soon(() => posts('.taken').length === 1 && readdirSync(queueReady).length > 0);
     await killAll(gateway);
-    renameSync(aside, join(folder, fetched)); // As if it had died before it could mark the first.
+    renameSync(aside, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
     await gateway.start();
     const isDone = (): boolean =>
       posts('.sgf').length === 0 && [spoolReady, queueReady].every((one) => readdirSync(one).length === 0);

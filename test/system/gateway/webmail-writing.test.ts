@@ -1,5 +1,7 @@
 /**
- * A partner writes in webmail: what arrives inside and from whom, what she sees of it, and what a certificate of her own changes.
+ * An external user writes in webmail: what is delivered and from whom, what she sees, and the effect of uploading her
+ * own certificate.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -73,7 +75,7 @@ describe('writing in webmail', () => {
     return fromMia(subject)[0] ?? assert.fail();
   }
 
-  it('answers with photos: an ordinary mail from her, which says that it came protected', async () => {
+  it('delivers a reply with photos as an ordinary message from her, marked as having arrived protected', async () => {
     const photos = { 'Foto 1.jpg': Buffer.alloc(700_000, 1), 'Foto 2.jpg': Buffer.alloc(300_000, 2) };
     const place = (await visitor.get(`/letters/${letter}/answer`)).headers.get('location') ?? '';
     const { form, action } = await write(place.replace('../..', ''), { message: 'I agree.' }, photos);
@@ -97,12 +99,12 @@ describe('writing in webmail', () => {
     assert.match(after, /was sent/);
     assert.match(await (await visitor.get('/sent')).text(), /Re: The contract/);
 
-    // The same form again, as after a double click or the button to go back.
+    // The same form again, as after a double click or the Back button.
     assert.equal((await visitor.post(action, form)).headers.get('location'), sent.headers.get('location'));
     assert.equal(fromMia('Re: The contract').length, 1);
   });
 
-  it('goes to all of the organisation when she says so, and to nobody else', async () => {
+  it('replies to all recipients in the organisation on request, and to nobody else', async () => {
     const all = await write(`/write?kind=all&about=${letter}`, { subject: 'To both', message: 'Hello.' });
     assert.deepEqual([all.form.getAll('to'), all.form.getAll('cc')], [[alice], ['bob@example.org']]);
     assert.equal((await visitor.post(all.action, all.form)).status, 303);
@@ -114,7 +116,7 @@ describe('writing in webmail', () => {
     assert.match(await refused.text(), /choose a recipient[\s\S]*Kept\./);
   });
 
-  it('keeps a draft, tells two windows apart, and removes it when it is sent', async () => {
+  it('keeps a draft, keeps two windows separate, and removes the draft when it is sent', async () => {
     const first = await write('/write', { to: alice, subject: 'Draft', message: 'Half a thought' });
     const headers = { accept: 'application/json' };
     const keep = async (form: FormData): Promise<{ name: string; version: number; isApart: boolean }> => {
@@ -144,7 +146,7 @@ describe('writing in webmail', () => {
     assert.ok(!left.includes(kept.name) && left.includes(apart.name));
   });
 
-  it('goes on in another session with the form of the one that ended', async () => {
+  it('accepts the form of an expired session in a new one', async () => {
     const begun = await write('/write', { to: alice, subject: 'Late', message: 'Written before.' });
     await visitor.post('/sign-out', { token: await visitor.token('/inbox') });
     const late = await visitor.post(begun.action, begun.form);
@@ -155,7 +157,7 @@ describe('writing in webmail', () => {
     await arrived('Late');
   });
 
-  it('takes her certificate, never a private key, and the next letter comes encrypted with it', async () => {
+  it('accepts her certificate but never a private key, and encrypts the next message with it', async () => {
     const partner = opensslPartner(mia);
     const upload = async (name: string, file: Uint8Array): Promise<Response> => {
       const form = new FormData();
@@ -186,7 +188,7 @@ describe('writing in webmail', () => {
     }
   });
 
-  it('comes back as a report in her own mailbox that quotes nothing of it', async () => {
+  it('puts a bounce in her own mailbox that quotes nothing of the message', async () => {
     await stage.publish([
       { name: 'none', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'backToSender' }] }] },
     ] as never);

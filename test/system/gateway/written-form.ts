@@ -1,4 +1,4 @@
-/** The form in which a partner writes, as a page of webmail has it, with what was typed and chosen. */
+/** Builds the submission of a webmail compose form, with the typed text and selected files. */
 import assert from 'node:assert/strict';
 import type { Visitor } from '../../support/gateway/webmail-stage.ts';
 

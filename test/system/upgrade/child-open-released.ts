@@ -1,7 +1,7 @@
 /**
- * Opens a copy of what a released commit wrote with the gateways of this version, and compares all with `NAME.json`, which that
- * commit said of itself: `child-open-released.ts NAME`. The folders name ports, so `opens-released.test.ts` gives it a network of
- * its own.
+ * `child-open-released.ts NAME` opens a copy of a released commit's data with this version, and compares everything
+ * with `NAME.json`, which that commit recorded. The data contains fixed ports, so `opens-released.test.ts` runs this in
+ * its own network namespace.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -20,7 +20,7 @@ import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { extendEtcdCertificates } from './etcd-certificates.ts';
 
-const WAIT_MS = 180_000; // Three gateways that start on a busy machine with two cores.
+const WAIT_MS = 180_000; // Allows for three gateways starting on a busy two-core machine.
 const FIXTURES = 'test/system/upgrade/fixtures';
 const run = promisify(execFile);
 
@@ -49,7 +49,7 @@ const next = new SMTPServer({
   },
 });
 
-/** `sender recipient` of the mails that fit, sorted, when there are so many. */
+/** Waits for `count` matching messages, and returns their sorted `sender recipient` lines. */
 async function arrivals(fits: (row: string) => boolean, count: number): Promise<string[]> {
   await until(
     () => arrived.filter(fits).length >= count,
@@ -59,7 +59,7 @@ async function arrivals(fits: (row: string) => boolean, count: number): Promise<
   return arrived.filter(fits).sort();
 }
 
-/** Texts of a list, sorted: what these functions make of each row. */
+/** Formats each row of a list with `of`, and returns the sorted results. */
 async function texts(procedure: string, of: (row: Row) => string, input?: object): Promise<string[]> {
   const answer = await admin.query<Row[] | { rows: Row[] }>(procedure, input);
   return ('rows' in answer ? answer.rows : answer).map(of).sort();
@@ -103,7 +103,7 @@ async function held(): Promise<Row> {
 const ofAll = async (procedure: string): Promise<Row[]> =>
   (await Promise.all(clients.map((client) => client.query<Row[]>(procedure)))).flat();
 
-/** The log is whole, and the event where the released version stopped has the hash that it had there. */
+/** Asserts that the log is intact and that the released version's last event still has the same hash. */
 async function exported(): Promise<Row[]> {
   const file = join(folder, 'log.jsonl');
   await sealgate('audit', 'export', file, '--config', configs[0]!);
@@ -193,7 +193,7 @@ async function opens(): Promise<void> {
   await raisesLogFormat();
 }
 
-// It started there with half of a pair of TLS files, too.
+// The released version also started with only one of the two TLS files.
 const first = readFileSync(configs[0]!, 'utf8');
 writeFileSync(configs[0]!, first.replace('portal: {', 'portal: {tlsKey: portal.key, '));
 if (configs.length > 1) await extendEtcdCertificates(configs, folder);

@@ -1,8 +1,8 @@
 /**
- * Old data opens: a data folder as release 0.1.0 left it (written by its own processes, with a mail still in the spool)
- * is opened by this version; the chain continues, and the mail leaves.
+ * This version opens a data folder written by release 0.1.0, with a message still in the spool. The hash chain
+ * continues and the message is delivered.
  *
- * The folder is made by `write-release-data.ts` once for each release and never again.
+ * `write-release-data.ts` creates the folder once per release; it is never regenerated.
  */
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync } from 'node:fs';
@@ -17,7 +17,7 @@ const RELEASE = 'test/system/upgrade/fixtures/0.1.0';
 const HEAD_MIN = 15;
 
 describe('the data of release 0.1.0', () => {
-  it('is opened, its mail leaves, its people sign with the keys they had', async () => {
+  it('is opened, its message is delivered, and its users sign with their existing keys', async () => {
     Object.assign(process.env, releaseClock('0.1.0')); // The gateway inherits it.
     const gateway = await runGateway({}, undefined, (data) => {
       mkdirSync(data, { recursive: true });

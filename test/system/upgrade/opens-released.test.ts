@@ -1,9 +1,9 @@
 /**
- * What released commits wrote opens whole, and goes on. `fixtures/NAME.tar.gz` never changes; a release adds its own,
- * and its date in `release-clock.ts`.
+ * Data written by released commits opens completely and remains usable. `fixtures/NAME.tar.gz` never changes; each
+ * release adds its own, along with its date in `release-clock.ts`.
  *
- * 33c3f97: people, partners, rule books, PDF passwords, operators; mails held, deferred and accepted; one gateway, and the same
- * one made a cluster of three with the data of its etcd.
+ * 33c3f97: internal and external users, rule sets, PDF passwords and administrators; quarantined, deferred and accepted
+ * messages; one gateway, and the same one as a cluster of three with its etcd data.
  * faa2ebf: the same, with groups, tokens, DKIM keys, webmail and recorded decisions.
  */
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { releaseClock } from './release-clock.ts';
 
-/** The folders name their ports; in a network of their own these meet nobody. Root needs no namespace of users for it. */
+/** The data contains fixed ports, which cannot conflict in a separate network namespace. Root needs no user namespace for that. */
 const OWN_NETWORK = [
   process.getuid?.() === 0 ? '-n' : '-rn',
   'sh',
@@ -42,7 +42,7 @@ for (const commit of ['33c3f97', 'faa2ebf'] as const)
       ['of one gateway', `${commit}-single`],
       ['of a cluster of three', `${commit}-cluster`],
     ] as const)
-      it(`${what} are opened whole, its mails leave, changes can be made`, async () => {
+      it(`${what}: the data opens completely, its messages are delivered, and changes can be made`, async () => {
         const { code, output } = await openReleased(name, releaseClock(commit));
         assert.equal(code, 0, output);
       });

@@ -1,7 +1,9 @@
 /**
- * Writes the data folder that the next versions must open: `node deploy/run.mjs test/system/upgrade/write-release-data.ts X.Y.Z`.
+ * Writes the data folder that later versions must open: `node deploy/run.mjs test/system/upgrade/write-release-data.ts
+ * X.Y.Z`.
  *
- * A gateway with a domain, a partner, a person with keys, a published rule book, and a mail that waits in the spool.
+ * It has a domain, an external user, an internal user with keys, a published rule set, and a message waiting in the
+ * spool.
  */
 import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +35,7 @@ try {
     submit(gateway.insidePort, { from: 'alice@example.org', to: ['bob@partner.example'], mail });
   await send();
   await gateway.arrival('bob@partner.example');
-  // The next one is accepted and not processed: `protect` is stopped as by a power cut.
+  // The next message is accepted but not processed, because `protect` is stopped as if by a power cut.
   const protect = childrenOf(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
   if (!protect) throw new Error('protect does not run');
   process.kill(protect.pid, 'SIGSTOP');

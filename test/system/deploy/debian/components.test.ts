@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-parts-'));
 after(() => rmSync(folder, { recursive: true }));
 const SOURCE = { commit: 'c'.repeat(40), dirty: false, seconds: 0, version: '1.0+2' };
 
-/** Needs `a`, which needs a `b` of its own; `zod` is in dist/, `react` in the page, and `tool` only in the lockfile. */
+/** Depends on `a`, which has its own `b`. `zod` is in dist/, `react` is in the admin UI, and `tool` is only in the lockfile. */
 function example(b: { license?: string } = { license: 'ISC' }) {
   const root = mkdtempSync(join(folder, 'example-'));
   const [sources, program] = [join(root, 'sources'), join(root, 'program')];
@@ -40,8 +40,8 @@ function example(b: { license?: string } = { license: 'ISC' }) {
   return { sources, program, found: () => componentsOf(program, sources) };
 }
 
-describe('the parts of a package', () => {
-  it('are what is shipped or bundled, each with its place and its text', () => {
+describe('the components of a package', () => {
+  it('are those shipped or bundled, each with its location and licence text', () => {
     const { parts } = example().found();
     assert.deepEqual(
       parts.map(({ ref, paths, needs }) => [ref, ...paths, ...needs].join(' ')),
@@ -65,7 +65,7 @@ describe('the parts of a package', () => {
     );
   });
 
-  it('stop the build with a licence that is unknown, not allowed, or without a text', () => {
+  it('fail the build if a licence is unknown, not allowed or has no text', () => {
     const check = (license?: string) => () => checkLicences(example({ license }).found().parts);
     assert.throws(check(), /b: its licence is not known/);
     for (const licence of ['AGPL-3.0', 'LGPL-3.0+', 'MIT AND GPL-2.0', '(MIT OR ISC) AND SSPL-1.0'])
@@ -73,7 +73,7 @@ describe('the parts of a package', () => {
     assert.throws(check('(GPL-2.0 OR Zlib)'), /the text of .* is missing/);
   });
 
-  it('stop the build with a binary or a package of which nothing is known', () => {
+  it('fail the build on an unknown binary or package', () => {
     const [one, two] = [example(), example()];
     putFile(one.program, 'node_modules/@x/a/lib/fast.wasm', '');
     assert.throws(one.found, /fast\.wasm/);
@@ -82,7 +82,7 @@ describe('the parts of a package', () => {
   });
 });
 
-describe('the bill of an image', () => {
+describe('the SBOM of an image', () => {
   const { parts, direct } = example().found();
   const bill = billOfMaterials(parts, direct, SOURCE);
   const image = { name: 'sealgate', type: 'container', root: join(folder, 'image') } as const;
@@ -90,7 +90,7 @@ describe('the bill of an image', () => {
     `Package: ${name}\nStatus: ${status}\nArchitecture: amd64\nVersion: 1:2+b1\nDescription: x\n Version: 9\n\n`;
   putFile(image.root, 'usr/share/doc/libc++/copyright', 'Files: *\nLicense: MIT\n\nLicense: MIT\n text\n');
 
-  it('adds the installed Debian packages, and has another number', () => {
+  it('adds the installed Debian packages and has a different serial number', () => {
     const whole = withDebianPackages(
       bill,
       entry('libc++') + entry('sealgate') + entry('gone', 'deinstall ok config-files'),
@@ -105,7 +105,7 @@ describe('the bill of an image', () => {
     assert.notEqual(JSON.parse(billText(whole)).serialNumber, JSON.parse(billText(bill)).serialNumber);
   });
 
-  it('is refused where a copyright file was taken away', () => {
+  it('is refused if a copyright file was removed', () => {
     assert.throws(() => withDebianPackages(bill, entry('bare'), image), /bare has no known licence/);
   });
 });

@@ -12,7 +12,7 @@ import { putProvenance } from '../../../../deploy/debian/provenance.ts';
 import { putFile } from '../../../../deploy/debian/tree.ts';
 
 describe('completion in bash', () => {
-  /** For each line, what is offered at its end. */
+  /** The completions offered at the end of each line. */
   function offered(...lines: string[]): string[][] {
     const ask = (line: string): string => {
       const words = ['sealgate', ...line.split(' ')];
@@ -25,7 +25,7 @@ describe('completion in bash', () => {
       .map((said) => said.split(' ').filter(Boolean));
   }
 
-  it('offers the words and options of every command', async () => {
+  it('offers the subcommands and options of every command', async () => {
     const commands = [...(await loadAllCommands())];
     const answers = offered(...commands.flatMap(([name]) => [name, `${name} -`]));
     for (const [index, [name, { options = {}, run }]] of commands.entries()) {
@@ -36,7 +36,7 @@ describe('completion in bash', () => {
     }
   });
 
-  it('offers choices, and leaves values and free words to the shell', () => {
+  it('offers choices, and leaves other values and arguments to the shell', () => {
     assert.deepEqual(
       offered('sta', 'audit history ke', 'apply -f ', 'domains add x --j', 'domains add ', 'nonsense '),
       [['start', 'stats', 'status'], ['key'], [], ['--json'], [], []],
@@ -67,7 +67,7 @@ describe('provenance', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-provenance-'));
   after(() => rmSync(folder, { recursive: true }));
 
-  it('names the hash, and keeps SHA256SUMS true of the files that are there', () => {
+  it('records the hash, and keeps SHA256SUMS in step with the files', () => {
     const source = { commit: 'c'.repeat(40), dirty: true, seconds: 0, version: '1' };
     const make = (name: string, text: string): void => {
       putFile(folder, name, text);

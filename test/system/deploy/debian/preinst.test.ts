@@ -1,4 +1,4 @@
-/** With the real dpkg, on packages that have only `preinst` and the hash of a program, in a folder that stands for the machine. */
+/** Uses the real dpkg with packages that contain only `preinst` and a program hash, in a folder that stands in for the machine. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -34,7 +34,7 @@ describe('an older package', () => {
   }
   const [other, same, newest] = [pack('1', 'a'), pack('2', 'b'), pack('3', 'b')];
 
-  /** Has the newest package, and these files. Its dpkg answers whether it went well. */
+  /** A machine with the newest package and these files. Its dpkg returns whether it succeeded. */
   function machine(files: Record<string, string>) {
     const root = mkdtempSync(join(folder, 'machine-'));
     putFile(root, 'var/lib/dpkg/status', '');
@@ -57,7 +57,7 @@ describe('an older package', () => {
   }
   const DATA = { 'var/lib/sealgate/queue/mail': '' };
 
-  it('is refused where there are data, also after a removal, unless the administrator insists', () => {
+  it('is refused if data exists, even after a removal, unless the administrator forces it', () => {
     const dpkg = machine(DATA);
     assert.equal(dpkg(['-i', other]), false);
     dpkg(['-r', 'sealgate']);
@@ -65,9 +65,9 @@ describe('an older package', () => {
     assert.equal(dpkg(['-i', other], { SEALGATE_DOWNGRADE: 'yes' }), true);
     assert.equal(dpkg(['-i', newest]), true);
   });
-  it('is refused where the data may lie elsewhere', () => {
+  it('is refused if the data may be stored elsewhere', () => {
     assert.equal(machine({ [SETTINGS]: 'data: /srv/mail\n' })(['-i', other]), false);
   });
-  it('is taken when it has the same program', () => assert.equal(machine(DATA)(['-i', same]), true));
-  it('is taken where there are no data', () => assert.equal(machine({})(['-i', other]), true));
+  it('is accepted if it contains the same program', () => assert.equal(machine(DATA)(['-i', same]), true));
+  it('is accepted if there is no data', () => assert.equal(machine({})(['-i', other]), true));
 });

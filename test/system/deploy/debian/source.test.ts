@@ -22,7 +22,7 @@ describe('the version of a package', () => {
   git('add', '.');
   for (let count = 0; count < 9; count++) commit();
 
-  it('rises with each commit of one second, with changes between two, and with the release', () => {
+  it('increases with each commit in the same second, with uncommitted changes, and with a release', () => {
     const versions = ['0.1.0', version()];
     writeFileSync(join(root, 'new.txt'), '');
     versions.push(version());
@@ -35,7 +35,7 @@ describe('the version of a package', () => {
     assert.equal(sourceOf({ commit: 'HEAD~' }, root).version, versions[1]);
   });
 
-  it('is refused where dpkg, a file name or a script could not hold it', () => {
+  it('is rejected if it is not valid for dpkg, a file name or a script', () => {
     for (const given of ['v1', '1 2', '1/../2', '1"$(x)', ''])
       assert.throws(() => sourceOf({ version: given }, root), /is not a valid version/);
   });

@@ -1,4 +1,4 @@
-/** A running gateway beside two clouds: Exchange Online at 127.0.0.1, Google Workspace at 127.0.0.2. */
+/** A running gateway with two simulated clouds: Exchange Online at 127.0.0.1 and Google Workspace at 127.0.0.2. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
@@ -22,7 +22,7 @@ export const FABRIKAM: Tenant = {
   domains: ['fabrikam.example'],
   gatewayName: 'gate.fabrikam.example',
 };
-/** A customer of the same cloud whom the gateway does not know. */
+/** A tenant of the same cloud that the gateway does not know. */
 export const STRANGER: Tenant = {
   id: 'c32d39e2-3702-4ff5-9628-31358774c093',
   domains: ['stranger.example'],
@@ -34,7 +34,7 @@ const SOON_MS = 60_000;
 export interface CloudStage {
   readonly gateway: Gateway;
   readonly exchange: ExchangeOnline;
-  /** All the world trusts it. */
+  /** Stands in for a publicly trusted CA. */
   readonly world: TlsAuthority;
   row(name: string): Promise<CloudServerRow>;
   remove(): Promise<void>;
@@ -42,7 +42,7 @@ export interface CloudStage {
 
 const NOTHING = [{ actions: [{ do: 'nothing' as const }] }];
 
-/** Google is added last, and only a cloud may name an outside recipient. */
+/** Google is added last, and only a cloud server may send to an external recipient. */
 async function knowsGoogle({ outsidePort }: Gateway): Promise<boolean> {
   const talk = await SmtpTalk.to(outsidePort, '127.0.0.1', '127.0.0.2');
   try {
@@ -63,7 +63,7 @@ export async function cloudStage(): Promise<CloudStage> {
   const world = tlsAuthority('World');
   const roots = join(world.folder, 'world.pem');
   writeFileSync(roots, world.root);
-  process.env.NODE_EXTRA_CA_CERTS = roots; // For the processes of the gateway, which trust what Node does.
+  process.env.NODE_EXTRA_CA_CERTS = roots; // For the gateway's processes, which use Node's trust store.
   const exchange = await exchangeOnline(world, [CONTOSO, FABRIKAM, STRANGER]);
   const gateway = await runGateway({ send: { retryAfterMs: [500], mtaSts: false } });
   for (const domain of ['contoso.example', 'fabrikam.example', 'school.example'])
@@ -84,7 +84,7 @@ export async function cloudStage(): Promise<CloudStage> {
     SOON_MS,
     () => gateway.output(),
   );
-  // What has no key leaves in clear, so that partners need none.
+  // Mail for recipients without a key is sent unencrypted, so the tests need no external keys.
   await publishRules(gateway, [
     {
       name: 'Incoming',

@@ -1,7 +1,7 @@
 /**
- * A server that behaves as Exchange Online does towards a gateway, since the real one cannot run here: all tenants share its
- * address and its certificate, it stamps the tenant's id into what it sends, and counts what it gets to the tenant whose
- * certificate the gateway shows. What only the real cloud can show: how it names tenants on reports, and what it changes in a mail.
+ * Simulates how Exchange Online behaves towards a gateway. All tenants share its address and certificate, it stamps the
+ * tenant ID into what it sends, and it attributes what it receives by the certificate that the gateway presents. Only
+ * the real service can show how it identifies tenants in reports and what it changes in a message.
  */
 import type { TLSSocket } from 'node:tls';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
@@ -11,12 +11,12 @@ import type { TlsAuthority, TlsIdentity } from '../../../support/node/mail/recei
 export interface Tenant {
   readonly id: string;
   readonly domains: readonly string[];
-  /** Name in the certificate of its connector. */
+  /** The certificate name that its connector expects. */
   readonly gatewayName: string;
 }
 
 export interface ReturnedMail {
-  /** To whom it was counted; null: to nobody. */
+  /** The tenant that the message was attributed to, if any. */
   readonly tenant: Tenant | null;
   readonly sender: string;
   readonly recipients: readonly string[];
@@ -27,18 +27,18 @@ export interface Sent {
   readonly from: string;
   readonly to: readonly string[];
   readonly mail: string;
-  /** Its own people's, or somebody else's that the tenant passes on. */
+  /** Whether the tenant's own user wrote the message, or the tenant is relaying it. */
   readonly authAs?: 'Internal' | 'Anonymous';
   readonly identity?: TlsIdentity;
 }
 
 export interface ExchangeOnline {
   readonly port: number;
-  /** What the gateway gave back. */
+  /** The messages that the gateway returned. */
   readonly returned: ReturnedMail[];
-  /** From now on it speaks no TLS. */
+  /** Disables TLS from now on. */
   withoutTls: boolean;
-  /** Gives the reply to the mail's end; rejects when one was refused. */
+  /** Returns the reply to the end of the data. Rejects if a command is refused. */
   send(gatewayPort: number, tenant: Tenant, mail: Sent): Promise<string>;
   close(): Promise<void>;
 }
@@ -101,7 +101,7 @@ export async function exchangeOnline(
   });
   smtp.on('error', () => {});
 
-  /** By the certificate first; who relays needs it, and then the sender's domain decides only between its own. */
+  /** Attributes by certificate first. Relaying requires one, and the sender's domain then only chooses among its tenants. */
   function attributed(names: string, sender: string, recipient: string): Tenant | null {
     const byCertificate = tenants.find(({ gatewayName }) => names.includes(`DNS:${gatewayName}`));
     if (byCertificate) return byCertificate;
@@ -122,7 +122,7 @@ export async function exchangeOnline(
       for (const connection of smtp.connections) connection.close();
     },
     send(gatewayPort, tenant, { from, to, mail, authAs = 'Internal', identity = client }) {
-      // What a customer has written there himself does not leave.
+      // A tenant's own copies of these fields are stripped.
       const own = mail.replace(/^X-MS-Exchange-CrossTenant-[^\r]*\r\n/gim, '');
       const stamps =
         `X-MS-Exchange-CrossTenant-Id: ${tenant.id}\r\nX-MS-Exchange-CrossTenant-AuthAs: ${authAs}\r\n` +
@@ -133,7 +133,7 @@ export async function exchangeOnline(
   };
 }
 
-/** As any client with this certificate would; `localAddress`: where it comes from. */
+/** Delivers as any client with this certificate would, from `localAddress`. */
 export async function deliver(
   port: number,
   { from, to, mail }: Pick<Sent, 'from' | 'to' | 'mail'>,

@@ -1,5 +1,6 @@
 /**
- * A running gateway that is set up from a file and called by a program, with the examples of the documentation.
+ * A running gateway that is configured from a file and called through its API, using the examples in the documentation.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -43,7 +44,7 @@ function saved(content: string | Buffer | object, name = 'wanted.yaml'): string 
 const apply = (content: string | Buffer | object, ...options: string[]) =>
   run('apply', '-f', saved(content), ...options);
 const present = async () => parse(await good(run('apply', 'export')));
-/** The newest event of this actor; the gateway records others by itself. */
+/** The newest event by this actor. The gateway also records events of its own. */
 const newestOf = async (actor: string): Promise<AuditRow | undefined> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
 
@@ -64,7 +65,7 @@ const hold = { name: 'Hold', when: { subjectContains: 'stop' }, passes: [{ actio
 const ruleBook = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] };
 
 describe('sealgate apply', () => {
-  it('shows the difference, makes it, and has nothing to do the second time', async () => {
+  it('shows the diff, applies it, and has nothing to do the second time', async () => {
     const shown = await withoutEvent(() => good(run('apply', '-f', EXAMPLE, '--dry-run')));
     assert.match(shown, /\+ domains town\.example\n {4}\+ organisation: "town"/);
     assert.match(shown, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
@@ -75,7 +76,7 @@ describe('sealgate apply', () => {
     assert.match(await withoutEvent(() => good(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
-  it('sets every other section, and takes back what it exports', async () => {
+  it('sets every other section, and accepts its own export', async () => {
     saved('very secret\r\n', 'password');
     const ldap = {
       kind: 'ldap',
@@ -121,7 +122,7 @@ describe('sealgate apply', () => {
     assert.match(await withoutEvent(() => good(apply(exported, '--prune'))), NO_CHANGE);
   });
 
-  it('names each mistake with its line, and changes nothing', async () => {
+  it('reports each error with its line, and changes nothing', async () => {
     const out = await refused(
       [
         'domains:',
@@ -150,7 +151,7 @@ describe('sealgate apply', () => {
     assert.match(await refused('domains:\n', '--prune'), /write \{\} for none/);
   });
 
-  it('reads files as people save them, or says what is wrong with them', async () => {
+  it('reads files as editors save them, or reports what is wrong with them', async () => {
     const text = readFileSync(EXAMPLE, 'utf8')
       .replace(/keyServers:[\s\S]*/, '')
       .replaceAll('\n', '\r\n');
@@ -164,7 +165,7 @@ describe('sealgate apply', () => {
     assert.match(await refused(''), /^wanted\.yaml:1: /);
   });
 
-  it('stops where a second person has to approve, and goes on from there', async () => {
+  it('stops where four-eyes approval is needed, and resumes from there', async () => {
     const demand = (...acts: string[]) =>
       gateway.admin.change('approvals.setPolicy', { acts, reason: 'test' });
     const wanted = {
@@ -179,7 +180,7 @@ describe('sealgate apply', () => {
     assert.match(await good(apply(wanted)), /^1 change made/m);
   });
 
-  it('leaves the draft of somebody else alone', async () => {
+  it("leaves another administrator's draft alone", async () => {
     await good(run('policy', 'draft', saved({ ...ruleBook, rules: [hold] }, 'draft.yaml')));
     assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }, '--prune'), /cli has saved another draft/);
     await good(run('policy', 'discard'));
@@ -208,12 +209,12 @@ describe('the API of this gateway', () => {
     assert.ok(!gateway.output().includes(token));
   });
 
-  it('tells all that the file has set as its document describes it', async () => {
+  it('returns everything that the file set, as the OpenAPI document describes it', async () => {
     const { token } = await make('reader', '--scope', 'read');
     await (await describedClient(gateway.webUrl, token)).readAll(NOT_OF_EVERY_GATEWAY);
   });
 
-  it('keeps a token within its organisation, and knows its scopes', async () => {
+  it('limits a token to its organisation and its scopes', async () => {
     const { token } = await make('town', '--scope', 'all', '--organisation', 'town');
     assert.match((await client(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
     await assert.rejects(client(token, 'kim@example.org', 'Kim'), /mail domains/);
@@ -223,7 +224,7 @@ describe('the API of this gateway', () => {
 });
 
 describe('commands about what the file has set', () => {
-  it('show and change the texts of notices, and show templates', async () => {
+  it('show and change notice texts, and show templates', async () => {
     const preview = [
       'notices',
       'preview',
@@ -245,7 +246,7 @@ describe('commands about what the file has set', () => {
     assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
   });
 
-  it('tell what rules can ask for, and what waits', async () => {
+  it('show what rules can refer to, and what is pending', async () => {
     assert.match(await good(run('policy', 'conditions')), /subjectContains +Subject contains/);
     assert.match(await good(run('policy', 'names')), /^groups: -/);
     assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 users/);

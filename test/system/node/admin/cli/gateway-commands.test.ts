@@ -1,5 +1,6 @@
 /**
- * Every command of the command line against a running gateway, as an operator's first day.
+ * Every CLI command against a running gateway, in the order of an administrator's first day.
+ *
  * @story
  */
 
@@ -66,7 +67,7 @@ async function refused(words: readonly string[], text: RegExp): Promise<void> {
 }
 
 describe('status', () => {
-  it('shows the processes and ends with 0 when all is well', async () => {
+  it('shows the processes and exits with 0 when all is well', async () => {
     const out = await good(run('status'));
     for (const name of ['ledger', 'keys', 'receive', 'protect', 'send', 'web'])
       assert.match(out, new RegExp(`^${name} +ready`, 'm'));
@@ -76,7 +77,7 @@ describe('status', () => {
   });
 });
 
-describe('domains, people and operators', () => {
+describe('domains, users and administrators', () => {
   it('a mail domain is added, listed, not added twice, and removed', async () => {
     await good(run('domains', 'add', 'example.org', '--reason', 'first day'));
     await good(run('domains', 'add', 'other.example'));
@@ -91,7 +92,7 @@ describe('domains, people and operators', () => {
       ['example.org'],
     );
   });
-  it('a person is enrolled, found and withdrawn', async () => {
+  it('a user is enrolled, found and withdrawn', async () => {
     await good(run('people', 'enroll', alice, '--name', 'Alice'));
     await good(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
     assert.match(await good(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
@@ -99,7 +100,7 @@ describe('domains, people and operators', () => {
     await good(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
     assert.doesNotMatch(await good(run('people')), /zoe/);
   });
-  it('an operator is added with a first password, gets a new one, is disabled and enabled', async () => {
+  it('an administrator is added with an initial password, reset, disabled and enabled', async () => {
     const added = await json<{ password: string }>(
       run('operators', 'add', 'otto', '--name', 'Otto', '--roles', 'auditor,ca-operator', '--json'),
     );
@@ -117,7 +118,7 @@ describe('domains, people and operators', () => {
 });
 
 describe('keys and certificates', () => {
-  it("a person's keys are made at once", async () => {
+  it("a user's keys are generated immediately", async () => {
     const ids = await json<string[]>(run('keys', 'create', alice, '--json'));
     assert.equal(ids.length, 2);
     const [openpgp] = (await good(run('keys', 'create', alice, '--technology', 'openpgp'))).split('\n');
@@ -135,14 +136,14 @@ describe('keys and certificates', () => {
     await good(run('certs', 'import', away.file('cert.pem')));
   });
 
-  it('a file that holds nothing ends with 1', async () => {
+  it('an empty import exits with 1', async () => {
     writeFileSync(path('rubbish'), 'rubbish');
     const end = await run('certs', 'import', path('rubbish'));
     assert.equal(end.code, 1);
     assert.equal((await run('certs', 'import', path('not-there'))).code, 1);
   });
 
-  it('is shown and exported by the beginning of its id, and OpenSSL reads the export', async () => {
+  it('a certificate is shown and exported by an ID prefix, and OpenSSL reads the export', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
     const short = id.slice(0, 24);
@@ -192,7 +193,7 @@ describe('keys and certificates', () => {
     assert.match(await good(run('audit', '--search', 'PrivateKeyExported')), /cli +new mail client/);
   });
 
-  it('an export that needs two persons is asked for by one, approved by another, and done once', async () => {
+  it('an export under four-eyes approval is requested by one administrator, approved by another, and runs once', async () => {
     for (const name of ['anna', 'carl']) {
       const words = ['operators', 'add', name, '--name', name, '--roles', 'ca-operator', '--json'];
       const { password } = await json<{ password: string }>(run(...words));
@@ -230,7 +231,7 @@ describe('keys and certificates', () => {
     await good(run('approvals', 'demand', 'none', '--reason', 'end of the test'));
   });
 
-  it('trust is taken and given', async () => {
+  it('trust is withdrawn and granted', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
     await good(run('certs', 'distrust', id, '--reason', 'phone call'));
@@ -239,7 +240,7 @@ describe('keys and certificates', () => {
     assert.match(await good(run('certs', '--search', bob)), /usable/);
   });
 
-  it('algorithms for a partner are chosen and shown', async () => {
+  it('algorithms for an external user are set and shown', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
     assert.match(await good(run('certs', 'show', id)), /AES-256-CBC, rsa-pkcs1, .*profile automatic/);
@@ -249,7 +250,7 @@ describe('keys and certificates', () => {
     await refused(['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'], /profile/);
   });
 
-  it('own authorities are listed, and a new one issues from now on', async () => {
+  it('the internal CAs are listed, and a new one takes over issuing', async () => {
     assert.match(await good(run('authorities')), /people-1 .* issues for people /);
     assert.match(await good(run('authorities', 'create', '--reason', 'a trial')), /created: people-2\n/);
     const rows = await json<{ authorityId: string; issues: string[] }[]>(run('authorities', '--json'));
@@ -265,7 +266,7 @@ describe('keys and certificates', () => {
     await refused(['authorities', 'create', '--purpose', 'dogs', '--reason', 'a trial'], /purpose/);
   });
 
-  it('an own certificate is revoked for good and stands in the CRL, which OpenSSL reads', async () => {
+  it('an internal certificate is permanently revoked and appears in the CRL, which OpenSSL reads', async () => {
     await good(run('people', 'enroll', 'old@example.org', '--name', 'Old'));
     const ids = await json<string[]>(run('keys', 'create', 'old@example.org', '--json'));
     const id = ids.find((i) => i.startsWith('smime/')) ?? '';
@@ -293,7 +294,7 @@ describe('keys and certificates', () => {
 });
 
 describe('policy', () => {
-  it('is shown, and explained for a mail that is not sent', async () => {
+  it('is shown, and explained for a hypothetical message', async () => {
     assert.match(await good(run('policy')), /^# published [\s\S]*name: Outgoing/);
     const out = await good(
       run('policy', 'explain', '--sender', alice, '--recipient', `${bob},x@none.example`),
@@ -312,11 +313,11 @@ describe('policy', () => {
     writeFileSync(path('notes.txt'), 'no mail');
     await refused(['policy', 'explain', '--mail', path('notes.txt')], /not a message file/);
   });
-  it('tells that mail of somebody whose seat was taken comes back, as the mail line does', async () => {
+  it('predicts that mail from a withdrawn user is bounced, as the pipeline does', async () => {
     const explained = (sender: string): Promise<string> =>
       good(run('policy', 'explain', '--sender', sender, '--recipient', bob));
     for (const sender of ['withdrawn@example.org', 'Withdrawn@Example.org']) {
-      assert.match(await explained(sender), /signed with S\/MIME/); // Gets a seat by the first mail.
+      assert.match(await explained(sender), /signed with S\/MIME/); // The first message would assign a seat.
       await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W'));
       assert.match(await explained(sender), /signed with S\/MIME/);
       await good(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
@@ -326,7 +327,7 @@ describe('policy', () => {
       await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W', '--reason', 'is back'));
     }
   });
-  it('a draft with an error names the line; a good one is saved and published with a reason', async () => {
+  it('a draft with an error reports the line, and a valid one is saved and published with a reason', async () => {
     const book = (await good(run('policy'))).replace(/^#.*\n/, '');
     const lines = book.split('\n');
     const at = lines.findIndex((line) => line.includes('direction: outgoing'));
@@ -352,8 +353,8 @@ describe('policy', () => {
   });
 });
 
-describe('mails', () => {
-  it('one that left is found, with the reason for each decision', async () => {
+describe('messages', () => {
+  it('a delivered one is found, with the reason for each decision', async () => {
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('cli-out', bob) });
     await until(
       () => catcher.mails.some((m) => m.recipients.includes(bob)),
@@ -377,7 +378,7 @@ describe('mails', () => {
     await refused(['trace', 'nothing'], /No message has the ID/);
   });
 
-  it('one that waits for its next server is listed, tried again and deleted', async () => {
+  it('a queued one is listed, retried and deleted', async () => {
     await submit(gateway.insidePort, { from: alice, to: [carol], mail: mailOf('cli-wait', carol) });
     let rows: QueueRow[] = [];
     const listed = async (): Promise<QueueRow[]> => {
@@ -414,7 +415,7 @@ describe('mails', () => {
     await refused(['queue', 'retry', queueId], /no longer in the queue/);
   });
 
-  it('one that is held is listed with its reason; it is dropped, or released and decided anew', async () => {
+  it('a quarantined one is listed with its reason, and is deleted, or released and processed again', async () => {
     const late = 'late@partner.example';
     for (const to of [late, 'never@partner.example'])
       await submit(gateway.insidePort, { from: '', to: [to], mail: mailOf('cli-held', to) });
@@ -457,7 +458,7 @@ describe('mails', () => {
       'nothing had changed for it',
     );
 
-    // When the key is here, nobody has to ask.
+    // Once the key arrives, the message is released automatically.
     const lateKey = opensslPartner(late);
     try {
       await good(run('certs', 'import', lateKey.file('cert.pem')));
@@ -487,7 +488,7 @@ describe('audit', () => {
     assert.match(await good(run('audit', '--search', 'RuleBookPublished')), /a better name/);
   });
 
-  it('an export is whole; one flipped octet is named with its position', async () => {
+  it('an export verifies, and one flipped byte is reported with its position', async () => {
     const key = await json<{ fingerprint: string }>(run('audit', 'key', '--json'));
     assert.match(await good(run('audit', 'export', path('log.jsonl'))), /\d+ events written/);
     const verdict = await good(run('audit', 'verify', path('log.jsonl')));
@@ -537,7 +538,7 @@ describe('audit', () => {
     assert.ok(Number(future.position) >= Number(events[0]!.position));
   });
 
-  it('tells what changed between two moments: who, when, why, and the rules line by line', async () => {
+  it('shows what changed between two moments: who, when, why, and the rules line by line', async () => {
     const events = await json<{ kind: string; position: string }[]>(run('audit', '--json'));
     const added = events.filter((e) => e.kind === 'MailDomainAdded').at(-1)!;
     const out = await good(run('audit', 'diff', '--from', String(Number(added.position) - 1)));
@@ -561,7 +562,7 @@ describe('audit', () => {
 });
 
 describe('after a restart from a cold copy of the data folder', () => {
-  it('everything is as before, read from a snapshot and what came after it', async () => {
+  it('everything is as before, restored from a snapshot and the events after it', async () => {
     const questions = [
       ['audit', 'state'],
       ['certs'],
@@ -592,8 +593,8 @@ describe('after a restart from a cold copy of the data folder', () => {
   });
 });
 
-describe('a socket on which nobody understands', () => {
-  it('is told in words, exit code 1', async () => {
+describe('a socket with an incompatible server', () => {
+  it('is reported in plain words, with exit code 1', async () => {
     await gateway.stop();
     const deaf = createServer((_request, response) => response.end('not json'));
     await new Promise<void>((resolve) => deaf.listen(gateway.layout.webSocket, resolve));

@@ -12,7 +12,7 @@ import type { TlsServerFiles } from '../../../../support/tls-server-files.ts';
 
 export const CLIENT = { clientId: 'sealgate', secret: 'a secret of the client: 100% & more' };
 
-/** As much of it as is used here. */
+/** The subset that is used here. */
 interface Provider {
   callback(): RequestListener;
   interactionFinished(request: IncomingMessage, response: ServerResponse, result: object): Promise<void>;
@@ -21,7 +21,7 @@ interface Provider {
 
 export interface IdentityProvider {
   readonly issuer: string;
-  /** The claims of people, by their subject. */
+  /** Users' claims by subject. */
   readonly people: Map<string, object>;
   stop(): Promise<void>;
 }
@@ -69,7 +69,7 @@ export async function identityProvider(
   return { issuer, people, stop };
 }
 
-/** What a browser does between the two steps: gives what the page sends to `session.finishAtProvider`. */
+/** Performs the browser's part between the two steps, and returns what the UI sends to `session.finishAtProvider`. */
 export async function visitProvider(client: WebClient, page: string, who: string, confirms = false) {
   const begun = (await client.mutate('session.beginAtProvider', { page, confirms })).data;
   const { ticket, url: first } = begun as { ticket: string; url: string };

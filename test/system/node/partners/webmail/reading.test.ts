@@ -1,5 +1,6 @@
 /**
- * A mailbox in the hands of its owner: lists, letters, files, and what strangers put into them.
+ * A mailbox as its owner uses it: lists, messages, files, and hostile content in them.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ describe('a mailbox', () => {
     assert.match(await get('/sent'), /You have not sent anything yet/);
   });
 
-  it('shows a letter as new until it is opened, and once more when asked', async () => {
+  it('shows a message as unread until it is opened, and can mark it unread again', async () => {
     const name = await stage.put(mailOf('The contract', 'Content-Type: text/plain\n\nClause seven.\n'));
     const headers = { 'sec-purpose': 'prefetch' };
     assert.equal((await stage.visitor.get(`/letters/${name}`, { headers })).status, 503);
@@ -38,7 +39,7 @@ describe('a mailbox', () => {
     assert.match(await get('/inbox'), /class="new"/);
   });
 
-  it('has letters answered where their writers want the answers', async () => {
+  it('addresses replies as the author requested', async () => {
     const body = 'Reply-To: Office <office@example.org>\nContent-Type: text/plain\n\nTo the office.\n';
     const name = await stage.put(mailOf('For all of us', body));
     const page = await get(`/write?kind=answer&about=${name}`);
@@ -97,7 +98,7 @@ describe('a mailbox', () => {
     ]);
   });
 
-  it('keeps HTML in a frame that runs and fetches nothing', async () => {
+  it('shows HTML in a frame that runs and fetches nothing', async () => {
     const html = '<p>Hello</p><script>alert(1)</script><img src="https://example.com/a.png">';
     const name = await stage.put(mailOf('HTML', `Content-Type: text/html\n\n${html}\n`));
     const page = await get(`/letters/${name}`);
@@ -114,7 +115,7 @@ describe('a mailbox', () => {
     assert.match(await asked.text(), /src="https:\/\/example\.com\/a\.png"/);
   });
 
-  it('gives files harmless names, one by one and in a ZIP', async () => {
+  it('gives files safe names, individually and in a ZIP', async () => {
     const names = [
       'filename="../../etc/passwd"',
       "filename*=utf-8''invoice%E2%80%AEfdp.exe",
@@ -138,7 +139,7 @@ describe('a mailbox', () => {
     assert.ok(zip.includes('a (2).pdf') && !zip.includes('../'));
   });
 
-  it('gives the letter as it came, and as a PDF that only her password opens', async () => {
+  it('offers the original message, and a PDF that only her password opens', async () => {
     const mail = mailOf('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
     const name = await stage.put(mail);
     assert.equal(await get(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
@@ -151,7 +152,7 @@ describe('a mailbox', () => {
     assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')) && pdf.includes('/Encrypt'));
   });
 
-  it('deletes only after a question, and only with the form of this session', async () => {
+  it("deletes only after confirmation, and only with this session's form", async () => {
     const name = await stage.put(mailOf('To be deleted', 'Content-Type: text/plain\n\nx\n'));
     assert.match(await get(`/letters/${name}/delete`), /cannot be restored/);
     assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
@@ -166,19 +167,19 @@ describe('a mailbox', () => {
     assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404);
   });
 
-  it('knows only letters of its own', async () => {
+  it('gives access only to its own messages', async () => {
     for (const name of ['m.999', 'x.1', '..%2f..%2fsettings.json', '%00'])
       assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404, name);
   });
 
-  it('finds letters by words of their files, in pages', async () => {
+  it('finds messages by words in their files, with paging', async () => {
     const rest = `Content-Type: multipart/mixed; boundary=x\n\n${fileOf('filename="Grundriss.pdf"')}--x--\n`;
     for (let i = 0; i < 51; i += 1) await stage.put(mailOf(`Plan ${i}`, rest));
     assert.match(await get('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
     assert.match(await get('/inbox?q=nowhere'), /No message contains all of these words/);
   });
 
-  it('leaves what a search needs for the next session, and nothing of deleted letters', async () => {
+  it('keeps the search index for the next session, without deleted messages', async () => {
     const text = 'Content-Type: text/plain\n\nx\n';
     await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(mailOf(`Letter ${i}`, text))));
     assert.match(await get('/inbox?q=letter+199'), /Found: 1\b/);
@@ -199,9 +200,9 @@ describe('a mailbox', () => {
     assert.match(await (await later.get('/inbox?q=letter+199')).text(), /Found: 0/);
   });
 
-  it('says of a damaged letter what to do, does not call it read, and shows all others', async () => {
+  it('explains what to do about a damaged message, leaves it unread, and shows all others', async () => {
     const mail = mailOf('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
-    const places = [8, -20]; // In the box with its key; in its text.
+    const places = [8, -20]; // Damage the box that holds its key, then its text.
     for (const place of places) {
       const name = await stage.put(mail);
       const row = (await stage.store.item(stage.mailbox, name)) ?? assert.fail();
@@ -217,7 +218,7 @@ describe('a mailbox', () => {
     }
   });
 
-  it('opens what is broken, huge or without end', async () => {
+  it('opens broken, huge and unterminated messages', async () => {
     const many = Array.from({ length: 500 }, (_, i) => fileOf(`filename="${i}.txt"`)).join('');
     const deep = Array.from(
       { length: 60 },

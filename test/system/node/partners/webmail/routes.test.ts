@@ -1,6 +1,7 @@
 /**
- * Every route of a webmail server, asked by those who have no business there: nobody, another partner, an operator, a stranger at the
- * gateways' port. The routes are those that the running servers have, so that a new one is asked as well.
+ * Requests every route of a webmail server without authorisation: anonymously, as another external user, as an
+ * administrator, and as an unknown client on the gateway port. The routes come from the running servers, so new ones
+ * are covered automatically.
  */
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
@@ -30,7 +31,7 @@ const ODD = 'plimbavor';
 const OTHER = 'tom@elsewhere.example';
 const LETTER = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
 
-/** Those of all servers that `start` starts in this process. */
+/** The routes of all servers that `start` starts in this process. */
 async function routesOf(
   start: () => Promise<unknown>,
 ): Promise<{ routes: Route[]; apps: FastifyInstance[] }> {
@@ -64,7 +65,7 @@ describe('a webmail server', () => {
     const door = await routesOf(async () => {
       stage = await mailboxStage();
     });
-    // As in the process of a session; its clocks would keep this one running.
+    // This mirrors a session process, whose timers would keep the test process alive.
     mock.timers.enable({ apis: ['setTimeout'] });
     const socket = join(folder.folder, 's');
     const start = { socket, key: 'k', ofPdf: false, shared: { url: 'https://mail.example.org/' } };
@@ -96,7 +97,7 @@ describe('a webmail server', () => {
     folder.remove();
   });
 
-  /** All that there is of the mailbox, with the octets. */
+  /** The complete state of the mailbox, including its content. */
   async function stand(): Promise<unknown> {
     const { store, mailbox, notes } = stage;
     const items = await store.items(mailbox);
@@ -119,7 +120,7 @@ describe('a webmail server', () => {
       .replace(/:\w+/, '0')
       .replace('*', '');
 
-  /** What a form could name of the mailbox, with each way to say it. */
+  /** Form bodies that refer to the mailbox in every possible way. */
   function bodiesOf(token: string): (URLSearchParams | FormData)[] {
     const id = String(1);
     const said = {
@@ -163,7 +164,7 @@ describe('a webmail server', () => {
       assert.ok(urls.has(url), url);
   });
 
-  it('gives nothing to nobody, or to an operator', async () => {
+  it('reveals nothing to an anonymous client or an administrator', async () => {
     for (const cookie of ['', `sealgate=${'o'.repeat(43)}; sealgate-mailbox=${'o'.repeat(43)}`])
       await askAll(
         (place, init) => fetch(new URL(place, stage.url), { ...init, headers: { cookie } }),
@@ -171,7 +172,7 @@ describe('a webmail server', () => {
       );
   });
 
-  it('gives nothing to another partner', async () => {
+  it('reveals nothing to another external user', async () => {
     let other: Visitor = await stage.signIn(OTHER);
     const again = async (): Promise<string> => {
       // Some routes end a session.
@@ -181,7 +182,7 @@ describe('a webmail server', () => {
     await askAll((place, init) => other.get(place, init), again);
   });
 
-  it('opens a session once, for one address, however its place is written', async () => {
+  it('opens a session once and for one address, however its path is spelled', async () => {
     const other = await stage.signIn(OTHER);
     const form = {
       address: 'chief@example.org',
@@ -202,14 +203,14 @@ describe('a webmail server', () => {
     assert.ok((await (await other.get('/account')).text()).includes(OTHER));
   });
 
-  it('serves a session to nobody who does not have its key, on the same machine either', async () => {
+  it('serves a session only to a client with its key, even on the same machine', async () => {
     for (const { method, url } of routes) {
       const { statusCode } = await session.inject({ method: method as 'GET', url: placeOf(url) });
       assert.equal(statusCode, 403, `${method} ${url}`);
     }
   });
 
-  it('serves the gateways only, at their port', async () => {
+  it('serves only gateways on the gateway port', async () => {
     let server = await testServer();
     await server.remove();
     const link = await routesOf(async () => {

@@ -1,6 +1,6 @@
 /**
- * Looks for words in what a process has in its memory and in files, as text or in base64. Only for processes that the test itself has
- * started. Linux.
+ * Searches a process's memory and files for words, as plain text or base64. Only for processes that the test itself has
+ * started. Linux only.
  */
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,13 +8,13 @@ import { join } from 'node:path';
 const PIECE_BYTES = 16 * 1024 * 1024;
 const AROUND_BYTES = 60;
 
-/** A process and all that it has started, itself first. */
+/** A process followed by all its descendants. */
 export function withChildren(pid: number): number[] {
   const children = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && parentOf(name) === pid);
   return [pid, ...children.flatMap((child) => withChildren(Number(child)))];
 }
 
-/** 0: it has ended. */
+/** 0 if the process has exited. */
 function parentOf(pid: string): number {
   try {
     return Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
@@ -23,7 +23,7 @@ function parentOf(pid: string): number {
   }
 }
 
-/** Its words on the command line; empty: it has ended. */
+/** The process's arguments; empty if it has exited. */
 export function commandOf(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
@@ -32,7 +32,7 @@ export function commandOf(pid: number): string[] {
   }
 }
 
-/** In base64 a word looks different by where it begins; its outer signs depend on its neighbours. */
+/** A word's base64 form depends on its alignment, and its first and last characters depend on the neighbouring bytes. */
 function formsOf(word: string): Buffer[] {
   const plain = Buffer.from(word);
   const encoded = [0, 1, 2].map((before) => {
@@ -42,7 +42,7 @@ function formsOf(word: string): Buffer[] {
   return [plain, Buffer.from(word, 'utf16le'), ...encoded];
 }
 
-/** Each word that is there, with what stands around it. */
+/** Each word that is found, with its context. */
 export function tracesIn(octets: Buffer, words: readonly string[]): string[] {
   return words.flatMap((word) =>
     formsOf(word).flatMap((form) => {
@@ -54,7 +54,7 @@ export function tracesIn(octets: Buffer, words: readonly string[]): string[] {
   );
 }
 
-/** In all that the process can write. Nothing of one that has ended. */
+/** Searches all writable memory. Finds nothing if the process has exited. */
 export function tracesInMemory(pid: number, words: readonly string[]): string[] {
   const found: string[] = [];
   let memory = -1;
@@ -76,7 +76,7 @@ export function tracesInMemory(pid: number, words: readonly string[]): string[] 
 
 const piece = Buffer.allocUnsafeSlow(PIECE_BYTES + 100);
 
-/** Until the next call. Empty: it was given back meanwhile. */
+/** The result is valid until the next call, and is empty if the region has been unmapped. */
 function memoryAt(memory: number, at: number, sizeBytes: number): Buffer {
   try {
     return piece.subarray(0, readSync(memory, piece, 0, sizeBytes, at));

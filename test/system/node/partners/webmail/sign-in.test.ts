@@ -1,5 +1,6 @@
 /**
- * Signing in and the account's own pages, with the real processes and no gateway.
+ * Signing in and the account pages, with the real processes and no gateway.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ describe('signing in to webmail', () => {
   });
   after(() => stage.close());
 
-  it('leads to the letter that the link was for, also when the browser keeps the cookie back at first', async () => {
+  it('leads to the linked message, even if the browser initially withholds the cookie', async () => {
     const name = await stage.put('From: anna@example.org\nSubject: Clause seven\n\nNew.\n');
     const asked = (headers: Record<string, string>): Promise<Response> =>
       fetch(`${stage.url}/letters/${name}`, { ...cookieless, headers });
@@ -41,13 +42,13 @@ describe('signing in to webmail', () => {
     assert.ok((await (await visitor.get(`/letters/${name}?again`)).text()).includes('Clause seven'));
   });
 
-  it('knows an address with an umlaut as it is typed and as mails have it', () => {
+  it('accepts an address with an umlaut both as typed and in its ASCII form', () => {
     const typed = ['Rita+case7@MÜLLER.example', 'rita+case7@xn--mller-kva.example'].map(canonicalAddress);
     assert.equal(...(typed.map((address) => mailboxOf(address, 'a2V5')) as [string, string]));
     assert.equal(canonicalAddress('no address'), 'no address');
   });
 
-  it('gives a text back that was sent without a script after the session had ended, and keeps it as a draft', async () => {
+  it('restores a text that was submitted without JavaScript after the session expired, and saves it as a draft', async () => {
     await stage.put('From: anna@example.org\nSubject: Clause seven\n\nNew.\n');
     const visitor = await stage.signIn();
     const page = await (await visitor.get('/write')).text();
@@ -84,7 +85,7 @@ describe('signing in to webmail', () => {
     );
   });
 
-  it('says the same of a wrong password and of an account that does not exist', async () => {
+  it('gives the same response for a wrong password and an unknown account', async () => {
     const told = async (address: string): Promise<string> => {
       const answer = await visitorAt(stage.url).signIn(address, 'wrong');
       assert.equal(answer.status, 403);
@@ -93,7 +94,7 @@ describe('signing in to webmail', () => {
     assert.equal(await told(ADDRESS), await told('nobody@client.example'));
   });
 
-  it('opens nothing for nobody, for other methods, other sites or forms of other sessions', async () => {
+  it("rejects anonymous requests, other methods, other sites and other sessions' forms", async () => {
     const [one, other] = [await stage.signIn(), await stage.signIn()];
     const foreign = await other.token('/account');
     const places = [
@@ -122,7 +123,7 @@ describe('signing in to webmail', () => {
     assert.equal((await one.get('/account')).status, 200);
   });
 
-  it('shows where else somebody is signed in, and ends it', async () => {
+  it("lists the user's other sessions and ends them", async () => {
     const [one, other] = [await stage.signIn(), await stage.signIn()];
     const page = await (await one.get('/account')).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
@@ -134,7 +135,7 @@ describe('signing in to webmail', () => {
     assert.equal((await one.get('/inbox')).status, 401);
   });
 
-  it('asks for the code of an app, takes each once, and a recovery code for a lost phone', async () => {
+  it('asks for an authenticator code, accepts each one once, and accepts a recovery code', async () => {
     const visitor = await stage.signIn();
     const setUp = await (await visitor.get('/account/app')).text();
     const secret = (/<code>([A-Z2-7 ]+)<\/code>/.exec(setUp)?.[1] ?? '').replaceAll(' ', '');
@@ -180,7 +181,7 @@ describe('signing in to webmail', () => {
     assert.equal((await one.post('/password', back)).status, 303);
   });
 
-  it('is asked for again after some wrong passwords in an open mailbox', async () => {
+  it('is required again after several wrong passwords in an open mailbox', async () => {
     const visitor = await stage.signIn();
     const token = await visitor.token('/account/delete');
     const guess = async (password: string): Promise<number> =>
@@ -191,7 +192,7 @@ describe('signing in to webmail', () => {
     await until(isOut, 10_000, () => 'still signed in');
   });
 
-  it('deletes the account and all that is in it, for the right password only', async () => {
+  it('deletes the account and all its content, only with the right password', async () => {
     await stage.put('From: anna@example.org\nSubject: Not read\n\nNew.\n');
     const visitor = await stage.signIn();
     const token = await visitor.token('/account/delete');

@@ -1,6 +1,6 @@
 /**
- * What a partner reads, writes and types is nowhere on a webmail server when she has signed out: not on its disk, in its log, or in the
- * memory of its processes. All of them are real; the letter comes as from a gateway.
+ * Once an external user has signed out, nothing that she read, wrote or typed remains on a webmail server: not on disk,
+ * in the log or in process memory. All processes are real, and the message is delivered as a gateway would deliver it.
  */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
@@ -29,7 +29,7 @@ import { filledForm } from '../../../gateway/written-form.ts';
 import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
 const SOON_MS = 90_000;
-/** One stands in all that is written here, the other in her passwords. */
+/** One marker occurs in all content, and the other in her passwords. */
 const [ODD, SECRET] = ['plimbavor', 'quornictul'];
 const MIA = `mia.${ODD}@client.example`;
 const TOLD = `told-${SECRET}-7391`;
@@ -92,7 +92,7 @@ async function deliver(way: WebmailRoute): Promise<void> {
   assert.equal(answers[0]?.outcome, 'accepted', JSON.stringify(answers));
 }
 
-it('a webmail server has nothing readable of a partner who has signed out', async () => {
+it('a webmail server keeps nothing readable of a user who has signed out', async () => {
   const token =
     parsePairingToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
   const { certificate, key } = await makeTlsIdentity('gateway', Date.now());
