@@ -4,7 +4,7 @@
  */
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
-import { runTryOut } from '../../support/e2e/try-out-gateway.ts';
+import { runTryOut } from '../../support/e2e/demo-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 

@@ -90,6 +90,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   KeyStoreKind: 'KeyHome',
   MasterKeyStatus: 'KeyHomeRow',
   OptionalFeature: 'Dispensable',
+  Party: 'Who',
   PartialMatch: 'Answer',
   PipelineState: 'LineState',
   RejectionReason: 'WhyRefused',

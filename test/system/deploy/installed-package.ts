@@ -13,7 +13,7 @@ import { after } from 'node:test';
 import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { runTryOut } from '../../support/e2e/try-out-gateway.ts';
+import { runTryOut } from '../../support/e2e/demo-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 

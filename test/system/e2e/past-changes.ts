@@ -6,7 +6,7 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { PublicKey } from 'openpgp';
 import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import type { TryOut } from '../../support/e2e/try-out-gateway.ts';
+import type { TryOut } from '../../support/e2e/demo-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, good } from '../../support/node/admin/cli/cli-run.ts';

@@ -7,7 +7,7 @@ import { type AdminClient, adminClient } from '#node/admin/client/admin-client.t
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
+import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, cli } from '../../support/node/admin/cli/cli-run.ts';
 import { AS_IT_WAS, procedureNames } from '../../support/node/admin/server/declared-procedures.ts';

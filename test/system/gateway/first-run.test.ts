@@ -19,7 +19,7 @@ import type { SetupState } from '#node/admin/features/system/setup/setup-types.t
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
+import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { cli } from '../../support/node/admin/cli/cli-run.ts';

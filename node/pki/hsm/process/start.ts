@@ -107,7 +107,7 @@ function missingDependency(module: string, needAddon: () => void): string | null
   }
   return existsSync(module)
     ? null
-    : `there is no ${module}: install the vendor's library, or correct hsm.module`;
+    : `${module} does not exist: install the vendor's library, or correct hsm.module`;
 }
 
 function withoutModule(missing: () => string, sessionsMax: number): HsmPort & HsmConsolePort {

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { filesInText } from '#domain/mail/carried-files.ts';
 import { propertiesOf } from '#domain/mail/properties.ts';
+import { PROGRAM_MAILS } from '../../../support/client-messages.ts';
 import { mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import {
   binaryPart,
@@ -11,7 +12,6 @@ import {
   multipart,
   part,
 } from '../../../support/node/mail/protect/disguised-messages.ts';
-import { PROGRAM_MAILS } from '../../../support/program-mails.ts';
 
 function of(entity: string) {
   const bytes = mail(entity.replaceAll('\r', ''));

@@ -7,7 +7,7 @@ import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
-import { randomBook, randomMail, randomRecipient } from './random-book.ts';
+import { randomBook, randomMail, randomRecipient } from './random-rule-set.ts';
 
 const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;

@@ -8,7 +8,7 @@ import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/fa
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import { book, mail, partner } from './facts.ts';
-import { randomBook, randomMail, randomRecipient } from './random-book.ts';
+import { randomBook, randomMail, randomRecipient } from './random-rule-set.ts';
 
 const SEED = 20_261_226;
 const RUNS = 150;

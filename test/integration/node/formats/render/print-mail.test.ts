@@ -45,11 +45,7 @@ describe('a mail that Chromium prints', () => {
       assert.match(structure, /H2[\s\S]*Findings/);
       assert.match(structure, /TD[\s\S]*Samarkand/);
       assert.match(structure, /Figure/);
-      assert.deepEqual(
-        disk.attachments(),
-        ['Picture.gif', 'Picture.png'],
-        'the picture that is shown is none',
-      );
+      assert.deepEqual(disk.attachments(), ['Image.gif', 'Image.png'], 'the picture that is shown is none');
       const opened = disk.opened();
       assert.equal(opened.match(/\/URI \(/g)?.length, 1, 'the button alone');
     });

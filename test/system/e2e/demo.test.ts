@@ -12,8 +12,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
+import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { fitsWidth } from '../../support/e2e/look.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { navigate, watchCalls } from './routes.ts';
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { gather } from '#domain/formats/mime/text.ts';
 import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
+import { PROGRAM_MAILS } from '../../../../support/client-messages.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 import { partsByPython } from '../../../../support/part-list.ts';
-import { PROGRAM_MAILS } from '../../../../support/program-mails.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
