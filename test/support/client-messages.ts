@@ -1,4 +1,4 @@
-/** Mails with pictures, meetings and forwarded mails in the forms that mail programs write. */
+/** Messages with images, meetings and forwarded messages, in the forms that mail clients write. */
 const PNG =
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
 const CALENDAR = [
@@ -27,7 +27,7 @@ const TEXT = 'Content-Type: text/plain; charset="us-ascii"\n\nHello Bob\n';
 const alternative = (boundary: string, ...list: readonly string[]): string =>
   `Content-Type: multipart/alternative;\n\tboundary="${boundary}"\n\n${parts(boundary, ...list)}`;
 
-/** Header fields of the content and the content; line ends are LF. */
+/** The content header fields and the content; line endings are LF. */
 export const PROGRAM_MAILS: Readonly<Record<string, string>> = {
   'Outlook: a picture within the text': `Content-Type: multipart/related;\n\tboundary="_004_R";\n\ttype="multipart/alternative"\n\n${parts(
     '_004_R',

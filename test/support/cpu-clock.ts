@@ -1,4 +1,4 @@
-/** Processor time of this process, milliseconds: what a computation costs, however busy the machine is. */
+/** The CPU time of this process in milliseconds, which measures a computation however busy the machine is. */
 export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

@@ -1,8 +1,8 @@
 /**
- * Ports of the loopback for what a test starts later, stops, and starts again: nobody else gets them meanwhile.
+ * Reserves loopback ports for servers that a test starts later, stops and restarts.
  *
- * They lie below those that the kernel gives to whoever connects or listens on port 0 (`ip_local_port_range`), which may be
- * in use by anybody at the second start. Test files run side by side, so a file that names its process reserves each.
+ * They lie below the kernel's ephemeral range (`ip_local_port_range`), where any process might take them before the
+ * second start. Test files run in parallel, so each port is reserved with a file that names its process.
  */
 import { randomInt } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ process.once('exit', () => {
   for (const path of reserved) rmSync(path, { force: true });
 });
 
-/** It stays this process's own until that ends. */
+/** The port stays reserved until this process exits. */
 export async function freePort(): Promise<number> {
   mkdirSync(FOLDER, { recursive: true });
   for (;;) {
@@ -40,10 +40,10 @@ function reserve(port: number): boolean {
   }
 }
 
-/** Of a process that was killed. */
+/** Whether the reservation belongs to a process that was killed. */
 function hasEnded(path: string): boolean {
   try {
-    process.kill(Number(readFileSync(path, 'utf8')), 0); // 0, ourselves: it is being written.
+    process.kill(Number(readFileSync(path, 'utf8')), 0); // The file is still being written, so its content reads as 0, which means ourselves.
     return false;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ESRCH';

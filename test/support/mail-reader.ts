@@ -1,8 +1,8 @@
-/** A mail program that shares no code with Sealgate: what Python's email package shows of many mails, in one run. */
+/** A mail client that shares no code with Sealgate: Python's email package, which parses many messages in one run. */
 import { execFileSync } from 'node:child_process';
 
 export interface ShownMail {
-  /** Of all parts without a file name, decoded. */
+  /** The decoded text of all parts without a file name. */
   readonly texts: readonly string[];
   /** `content` in base64. */
   readonly files: readonly { readonly name: string; readonly type: string; readonly content: string }[];

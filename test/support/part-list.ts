@@ -1,4 +1,4 @@
-/** The parts of a mail as a program sees them that shares no code with Sealgate: Python's email package. */
+/** The parts of a message as seen by a program that shares no code with Sealgate: Python's email package. */
 import { execFileSync } from 'node:child_process';
 
 const PROGRAM = `
@@ -20,6 +20,6 @@ walk(email.message_from_bytes(sys.stdin.buffer.read(), policy=policy.compat32), 
 print(json.dumps(rows))
 `;
 
-/** Depth, type, Content-ID, disposition, method or name, and a sum of the content; outermost part first. */
+/** Depth, type, Content-ID, disposition, method or name, and a checksum of the content; outermost part first. */
 export const partsByPython = (mail: Uint8Array): unknown[][] =>
   JSON.parse(execFileSync('python3', ['-c', PROGRAM], { input: mail }).toString()) as unknown[][];

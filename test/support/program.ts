@@ -1,6 +1,6 @@
 /**
- * What a test starts as `sealgate`: the JavaScript that build-program.ts has built, as it is installed, which starts with half
- * of the work; the sources when a test file is run without it.
+ * What a test starts as `sealgate`: the JavaScript that build-program.ts has built, which is what gets installed and
+ * starts with half the work. Falls back to the sources if a test file is run without it.
  */
 import { resolve } from 'node:path';
 

@@ -1,4 +1,4 @@
-/** The certificate of a test's server on the loopback, from a company's own root and an issuing authority below it: by OpenSSL. */
+/** A certificate for a test server on loopback, from a company root and an issuing CA under it, made with OpenSSL. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export interface TlsServerFiles {
   readonly root: string;
   readonly issuing: string;
-  /** For 127.0.0.1 alone, with the issuing authority behind it. */
+  /** For 127.0.0.1 only, followed by the issuing CA. */
   readonly chain: string;
   readonly key: string;
 }

@@ -1,10 +1,12 @@
 /**
- * A writer to be killed, traced and starved: opens the log of argv[2] and appends, telling each step on standard output.
+ * A writer process that tests kill, trace or starve of disk space. It opens the log in argv[2], appends to it, and
+ * prints each step.
  *
- *   argv[3]  one: one append at a time; many: WRITERS at once, for ever
- *   argv[4]  with `one`: how many appends; an append that fails is told and not repeated
+ *   argv[3]  one: one append at a time; many: WRITERS concurrent appends, forever
+ *   argv[4]  with `one`: the number of appends; a failed append is reported and not retried
  *
- * Lines: `open <head>`, `call <n>`, `ack <n> <position> <id>`, `fail <n> <code>`, `status <writable> <head> <reason>`.
+ * Output lines: `open <head>`, `call <n>`, `ack <n> <position> <id>`, `fail <n> <code>`, `status <writable> <head>
+ * <reason>`.
  */
 import { writeSync } from 'node:fs';
 import type { LogError } from '#consensus/event-log.ts';
@@ -41,4 +43,4 @@ if (mode === 'many') await Promise.all(Array.from({ length: WRITERS }, appendFor
 for (let i = 0; i < Number(count); i++) await appendOne();
 const { writable, localHead, reason } = log.status();
 say('status', writable, localHead, reason);
-process.exit(0); // As a crash: nothing is closed.
+process.exit(0); // Simulates a crash: nothing is closed.

@@ -1,4 +1,4 @@
-/** What the disk and the kernel may do to a writer: SIGKILL, failing syncs, a full disk; watched by strace. */
+/** Disk and kernel faults during writes (SIGKILL, failed syncs, a full disk), observed with strace. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,7 +38,7 @@ function acknowledged(lines: readonly string[]): Acknowledged[] {
 function startChild(command: readonly string[], onLine: (line: string) => void): ChildProcess {
   const child = spawn(command[0]!, command.slice(1), {
     stdio: ['ignore', 'pipe', 'pipe'],
-    // strace counts the calls of each thread; with one thread in the pool it counts all of LevelDB's.
+    // strace counts calls per thread; with a single pool thread, the count covers all of LevelDB's calls.
     env: command[0] === 'strace' ? { ...process.env, UV_THREADPOOL_SIZE: '1' } : process.env,
   });
   createInterface({ input: child.stdout! }).on('line', onLine);
@@ -46,7 +46,7 @@ function startChild(command: readonly string[], onLine: (line: string) => void):
   return child;
 }
 
-/** Runs a writer under strace to its end; what it said, and what strace saw. */
+/** Runs a writer to completion under strace, and returns its output and the trace. */
 async function traced(
   folder: string,
   traceOptions: readonly string[],
@@ -64,7 +64,7 @@ async function traced(
   return { lines, trace: await readFile(file, 'utf8') };
 }
 
-/** The log is whole and holds what was acknowledged, where it was told; how many events there are. */
+/** Asserts that the log is intact and has every acknowledged event at its position. Returns the number of events. */
 async function assertHolds(folder: string, promised: readonly Acknowledged[]): Promise<number> {
   const log = await openLog(folder);
   try {
@@ -85,7 +85,7 @@ describe('a writer killed at any moment', () => {
       const promised: Acknowledged[] = [];
       for (let round = 0; round < KILLS; round++) {
         const lines: string[] = [];
-        // At another acknowledgement each time, so at another place in the write of the next group.
+        // Vary the acknowledgement, so that the kill hits a different point in the write of the next group.
         const killAt = 1 + ((round * 37) % 90);
         let seen = 0;
         const child = startChild([process.execPath, CHILD, folder, 'many'], (line) => {
@@ -119,8 +119,8 @@ describe('an acknowledgement', () => {
     }));
 });
 
-describe('a disk that fails', () => {
-  it('stops the log at the first failed sync (EIO): an error, no retry, told by status', () =>
+describe('a failing disk', () => {
+  it('stops the log at the first failed sync (EIO): the append fails, is not retried, and shows in the status', () =>
     inFolder(async (folder) => {
       // LevelDB's first write-ahead log is number 3.
       for (const path of ['log/000003.log', 'head']) {
@@ -143,7 +143,7 @@ describe('a disk that fails', () => {
       }
     }));
 
-  it('that is full gives an error and no part of an event, and is left behind without a restart', () =>
+  it('returns an error when full, writes no partial event, and recovers without a restart', () =>
     inFolder(async (folder) => {
       const where = join(folder, 'x');
       const inject = ['-P', join(where, 'log/000003.log'), '-e', 'inject=write:error=ENOSPC:when=8..9'];
@@ -157,7 +157,7 @@ describe('a disk that fails', () => {
       await assertHolds(where, done);
     }));
 
-  it('that is nearly full refuses before anything is written', () =>
+  it('rejects an append before writing anything when nearly full', () =>
     inFolder(async (folder) => {
       const log = await openLog(folder, { freeBytesMin: Number.MAX_SAFE_INTEGER });
       try {

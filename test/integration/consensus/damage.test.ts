@@ -1,4 +1,4 @@
-/** Damage on disk: found at open or by one scrub, named, and never served. */
+/** Damage on disk is detected at open or by a single scrub, is reported, and is never served. */
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,9 +17,9 @@ import {
 } from '../../support/consensus/scratch-log.ts';
 
 const EVENTS = 120;
-const FLIPS_PER_FILE = 25; // Spread over the file; the offset moves with each, so that no structure is always missed.
+const FLIPS_PER_FILE = 25; // Spread over the file, with a shifting offset so that no structure is always missed.
 
-/** What a log holds when nothing is wrong with it. */
+/** The contents of an undamaged log. */
 interface Original {
   readonly events: readonly StoredEvent[];
   readonly vault: readonly (readonly [string, Buffer])[];
@@ -28,7 +28,7 @@ interface Original {
 async function fill(folder: string): Promise<Original> {
   const clock = handClock();
   const log = await openLog(folder, { clock });
-  // First, because a removal rewrites LevelDB's files, and the rest is to be in the write-ahead log.
+  // Done first, because a removal rewrites LevelDB's files and the rest must stay in the write-ahead log.
   await log.vault.put('data-key/7', Buffer.alloc(60, 8));
   await log.vault.delete('data-key/7');
   for (let n = 0; n < EVENTS; n++) {
@@ -44,7 +44,7 @@ async function fill(folder: string): Promise<Original> {
   return { events, vault };
 }
 
-/** Everything that the log gives out is as it was; `found` when it says by itself that something is wrong. */
+/** Asserts that everything the log returns is unchanged. `found` is true if the log itself reports damage. */
 async function examine(folder: string, original: Original): Promise<{ found: string }> {
   let log: LevelEventLog;
   try {
@@ -89,21 +89,21 @@ async function assertServedAsItWas(log: LevelEventLog, original: Original): Prom
   if (snapshot) assert.equal(Buffer.from(snapshot.data).toString(), 'state');
 }
 
-/** A good log of each kind: all in the write-ahead log, and all in tables. */
+/** One intact log of each kind: entirely in the write-ahead log, and entirely in tables. */
 for (const settled of [false, true]) {
-  describe(`a flipped octet ${settled ? 'in tables' : 'in the write-ahead log'}`, () => {
+  describe(`a flipped byte ${settled ? 'in tables' : 'in the write-ahead log'}`, () => {
     let good: string;
     let original: Original;
     before(async () => {
       good = await scratchFolder();
       original = await fill(good);
-      if (settled) await (await openLog(good)).close(); // Recovery writes what was in the log to a table.
+      if (settled) await (await openLog(good)).close(); // Recovery moves the write-ahead log into a table.
     });
     after(() => removeFolder(good));
 
-    it('is found and never served, in any file', async () => {
+    it('is detected and never served, in any file', async () => {
       const files = (await readdir(good, { recursive: true, withFileTypes: true }))
-        .filter((entry) => entry.isFile() && !/^LOG|^LOCK$/.test(entry.name)) // LevelDB's own words, nothing of ours.
+        .filter((entry) => entry.isFile() && !/^LOG|^LOCK$/.test(entry.name)) // LevelDB's own diagnostic log, not our data.
         .map((entry) => join(entry.parentPath, entry.name).slice(good.length + 1));
       assert.ok(files.some((file) => file.endsWith(settled ? '.ldb' : '.log')));
       for (const file of files) {
@@ -112,7 +112,7 @@ for (const settled of [false, true]) {
         for (let at = 0, n = 0; at < length; at += step, n++) {
           const offset = Math.min(at + (n % step), length - 1);
           const { found } = await withFlip(good, file, offset, (folder) => examine(folder, original));
-          // A snapshot is found by its load, which gives none.
+          // A damaged snapshot is detected on load, which then returns none.
           assert.ok(found || file.startsWith('snapshots'), `octet ${offset} of ${file}`);
         }
       }
@@ -120,8 +120,8 @@ for (const settled of [false, true]) {
   });
 }
 
-describe('a flipped octet', () => {
-  it('in a snapshot means no snapshot', async () => {
+describe('a flipped byte', () => {
+  it('in a snapshot makes the snapshot count as absent', async () => {
     const folder = await scratchFolder();
     try {
       const log = await openLog(folder);
@@ -141,14 +141,14 @@ describe('a flipped octet', () => {
     }
   });
 
-  it('in a large table is found after the crash it caused, or by the scrub', async () => {
+  it('in a large table is detected after the crash that caused it, or by the scrub', async () => {
     const good = await scratchFolder();
     try {
       await fill(good);
       await (await openLog(good)).close();
       const tables = (await readdir(join(good, 'log'))).filter((name) => name.endsWith('.ldb'));
       const table = join('log', tables.sort().at(-1)!);
-      // The bloom filter stands before the index of filters, whose handle begins the footer.
+      // The bloom filter precedes the filter index, whose handle is at the start of the footer.
       const file = await readFile(join(good, table));
       const [filterEnd] = readVarint(file, file.length - 48);
       let silent = 0;
@@ -160,7 +160,7 @@ describe('a flipped octet', () => {
           assert.match(reason, /LevelDB file \d+\.ldb: block/);
           assert.equal(log.status().writable, false);
           await log.close();
-          await writeFile(join(folder, 'open'), ''); // As a crash leaves it.
+          await writeFile(join(folder, 'open'), ''); // The state after a crash.
           await assert.rejects(openLog(folder, { checkedBytesMax: 0 }), { code: 'log-damaged' });
         });
       }
@@ -189,7 +189,7 @@ async function withFlip<T>(
   }
 }
 
-describe('a log that lost its end', () => {
+describe('a truncated log', () => {
   async function withLost(
     run: (lost: string, original: Original) => Promise<void>,
     lose: (folder: string) => Promise<void>,
@@ -212,7 +212,7 @@ describe('a log that lost its end', () => {
     await truncate(file, Math.floor((await readFile(file)).length * part));
   };
 
-  it('refuses writes, says what is missing, and serves what is whole', () =>
+  it('rejects writes, reports what is missing, and serves the intact part', () =>
     withLost(async (folder, original) => {
       const log = await openLog(folder);
       const { writable, reason, damagedAt, localHead } = log.status();
@@ -224,23 +224,23 @@ describe('a log that lost its end', () => {
       );
       await assert.rejects(log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
       await assert.rejects(log.vault.put('x', Buffer.from('y')), { code: 'log-damaged' });
-      await assert.rejects(log.vault.get('data-key/1'), { code: 'log-damaged' }); // Not "there is none".
+      await assert.rejects(log.vault.get('data-key/1'), { code: 'log-damaged' }); // An error, not "no such entry".
       assert.deepEqual(await all(log.read(1n)), original.events.slice(0, Number(localHead)));
       await log.close();
-      // It stays so: nothing was mended that cannot be.
+      // The damage persists: reopening does not hide what cannot be repaired.
       const again = await openLog(folder);
       assert.equal(again.status().reason, reason);
       await again.close();
     }, cutTo(0.5)));
 
-  it('knows that changes to the vault or checkpoints are missing', () =>
+  it('detects missing changes to the vault or checkpoints', () =>
     withLost(async (folder) => {
       const log = await openLog(folder);
       assert.match(log.status().reason, /changes to the vault or checkpoints are missing/);
       await log.close();
     }, cutTo(0.995)));
 
-  it('is not taken for a new one when LevelDB is gone, or the head file', async () => {
+  it('is not mistaken for a new log when LevelDB or the head file is missing', async () => {
     await withLost(
       async (folder) => {
         const log = await openLog(folder);
@@ -259,7 +259,7 @@ describe('a log that lost its end', () => {
     );
   });
 
-  it('of another cluster is refused', async () => {
+  it('is rejected if it belongs to another cluster', async () => {
     await withLost(
       async (folder) => {
         const log = await openLog(folder, { clusterId: '00000000-0000-4000-8000-000000000000' });
@@ -272,7 +272,7 @@ describe('a log that lost its end', () => {
 });
 
 describe('a head file that is one write behind', () => {
-  it('is a crash between the two writes, and legal', async () => {
+  it('is valid, as the result of a crash between the two writes', async () => {
     const folder = await scratchFolder();
     try {
       const log = await openLog(folder);

@@ -1,4 +1,4 @@
-/** The schemas of the API's answers are those of today's types, and say what JSON makes of a type. */
+/** The API's response schemas match the current types, and describe their JSON form. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { ANSWERS_FILE, answersText, RENEW_ANSWERS } from '../../support/docs/answer-schemas.ts';
 import { wireSchemas } from '../../support/docs/wire-schemas.ts';
 
-it(`${ANSWERS_FILE} has the answers as the router has them`, () => {
+it(`${ANSWERS_FILE} matches the response types of the router`, () => {
   assert.ok(readFileSync(ANSWERS_FILE, 'utf8') === answersText(), `run: ${RENEW_ANSWERS}`);
 });
 
@@ -71,11 +71,11 @@ describe('the schema of a type', () => {
   const schemaOf = (type: string, schemas = wireSchemas(checker, files)) =>
     schemas.schemaOf(resolved[types.indexOf(type)]!, 'answer');
 
-  it('is that of its JSON', () => {
+  it('describes its JSON form', () => {
     for (const [type, schema] of Object.entries(CARRIED)) assert.deepEqual(schemaOf(type), schema, type);
   });
 
-  it('is a component if the type has a name, with its comments, and may contain itself', () => {
+  it('is a component with descriptions if the type is named, and may be recursive', () => {
     const schemas = wireSchemas(checker, files);
     assert.deepEqual(schemaOf('Tree', schemas), ref('Tree'));
     const branches = { description: 'Oldest first.', type: 'array', items: ref('Tree') };
@@ -89,7 +89,7 @@ describe('the schema of a type', () => {
     });
   });
 
-  it('is refused where it would not be true', () => {
+  it('is rejected if it would be inaccurate', () => {
     for (const [type, why] of Object.entries(REFUSED)) assert.throws(() => schemaOf(type), why, type);
   });
 });

@@ -1,7 +1,7 @@
 /**
- * Ends what a cluster under test has started, surely: etcd members outlive their gateway by design, and gateways a test
- * that is killed. A process of its own watches the test and, when it is gone, however it went, kills what names the
- * folder of all gateways in its command line: supervisors first, so that they start nothing again.
+ * Reliably stops whatever a test cluster has started: etcd members outlive their gateway by design, and gateways
+ * outlive a killed test. A separate process watches the test. Once the test is gone, for any reason, it kills every
+ * process whose command line contains the cluster's folder, supervisors first so that they restart nothing.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 
 const STOP_MS = 5000;
 
-/** `$1` the test's process, `$2` the folder of all gateways. */
+/** `$1` is the test's process, and `$2` the cluster's folder. */
 const WATCH = `
 while kill -0 "$1" 2>/dev/null; do sleep 1; done
 end() {
@@ -27,7 +27,7 @@ end "" "$2" "$2"
 end "" "$2" "$2"
 `;
 
-/** Gives the function that ends the watching. */
+/** Returns the function that stops the watcher. */
 export function leashEtcd(folder: string): () => void {
   const watcher = spawn('/bin/sh', ['-c', WATCH, 'leash', String(process.pid), folder], {
     detached: true,

@@ -1,4 +1,4 @@
-/** A gateway that dies with all its processes at once, alone or with its engine: a machine that loses its power. */
+/** Kills all processes of a gateway at once, with or without its etcd, as a power failure would. */
 import { childrenOf } from '../fault/process-tree.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { stopEngines } from './etcd-leash.ts';
@@ -8,7 +8,7 @@ export function pidsOf(gateway: Gateway): number[] {
   return [supervisor, ...childrenOf(supervisor).map(({ pid }) => pid)];
 }
 
-/** All at once: a supervisor that is only stopped starts nothing again. */
+/** All at once: a suspended supervisor restarts nothing. */
 export async function killAll(gateway: Gateway): Promise<void> {
   const [supervisor = 0, ...children] = pidsOf(gateway);
   process.kill(supervisor, 'SIGSTOP');

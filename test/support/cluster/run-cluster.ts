@@ -1,8 +1,8 @@
 /**
- * Two to four whole gateways as a cluster: real processes, each with its own data folder and ports, real etcd members,
- * loopback only, short leases.
+ * A cluster of two to four complete gateways: real processes, each with its own data folder and ports, real etcd
+ * members, loopback only, and short leases.
  *
- *   const cluster = await ScratchCluster.start();       // one gateway, on its own
+ *   const cluster = await ScratchCluster.start();       // one standalone gateway
  *   await cluster.init(); await cluster.join(); await cluster.join();
  *   … cluster.gateways[1] …
  *   await cluster.remove();
@@ -24,7 +24,7 @@ import type { Wires } from './wires.ts';
 
 const LEASE_MS = 3000;
 const OWN_HOST = '127.0.0.1';
-const BEHIND_WIRES = '127.0.0.2'; // Where gateways listen whose wires can be cut; others dial the same port of OWN_HOST.
+const BEHIND_WIRES = '127.0.0.2'; // Where gateways listen if their links can be cut; the others connect to the same port of OWN_HOST.
 const SETTLE_MS = 180_000; // Learners, elections and promotions on two busy cores.
 
 export interface CliAnswer {
@@ -33,12 +33,12 @@ export interface CliAnswer {
   readonly error: string;
 }
 
-/** The command line tool on a gateway's settings. */
+/** Runs the CLI with a gateway's settings. */
 export function cli(settingsFile: string, ...words: readonly string[]): Promise<CliAnswer> {
   return cliUnder([], settingsFile, ...words);
 }
 
-/** The same, run by another program, such as strace with its arguments. */
+/** The same, under another program such as strace. */
 export function cliUnder(
   by: readonly string[],
   settingsFile: string,
@@ -65,13 +65,13 @@ export interface Stranger {
 }
 
 export interface ScratchClusterOptions {
-  /** The gateways reach each other over these. */
+  /** The links over which the gateways reach each other. */
   readonly wires?: Wires;
   /** Merged over the fixture's settings of each gateway, one level deep. */
   readonly settings?: Readonly<Record<string, object>>;
 }
 
-/** A change, made on this gateway. */
+/** Makes a change on this gateway. */
 export async function addDomain(on: Gateway, domain: string): Promise<void> {
   await on.admin.change('people.addDomain', { domain, reason: 'test' });
 }
@@ -88,7 +88,7 @@ export class ScratchCluster {
     this.#unleash = leashEtcd(this.folder);
   }
 
-  /** The first gateway, on its own. */
+  /** Starts the first gateway, standalone. */
   static async start(options: ScratchClusterOptions = {}): Promise<ScratchCluster> {
     const cluster = new ScratchCluster(options);
     await cluster.#run(() => {});
@@ -123,7 +123,7 @@ export class ScratchCluster {
     await this.settled(this.first, (status) => status.mode === mode && status.writable);
   }
 
-  /** A token from a gateway of the cluster, and the address it names. */
+  /** Creates a join token on a gateway, and returns it with the address to join. */
   async token(role = 'auto', from: Gateway = this.first): Promise<[address: string, token: string]> {
     const { out } = await onceWritable(() =>
       cli(from.settingsFile, 'cluster', 'token', '--role', role, '--json'),
@@ -132,7 +132,7 @@ export class ScratchCluster {
     return [address, token];
   }
 
-  /** One more gateway, joined and started; `given`: settings of this one alone; `prepare`: its data folder. */
+  /** Joins and starts another gateway. `given`: settings for this gateway only. `prepare` sets up its data folder. */
   async join(
     role = 'auto',
     from: Gateway = this.first,
@@ -154,7 +154,10 @@ export class ScratchCluster {
     }, given);
   }
 
-  /** Settings and an empty data folder of a gateway that is not started; `given`: keys of its `cluster`, `node`: its name. */
+  /**
+   * Creates the settings and an empty data folder for a gateway, without starting it. `given`: its `cluster` settings.
+   * `node`: its name.
+   */
   async stranger(given: object = {}, node?: string): Promise<Stranger> {
     const folder = mkdtempSync(join(this.folder, 'stranger-'));
     const { settings: own } = await this.#settingsOf(given);
@@ -164,13 +167,13 @@ export class ScratchCluster {
     return { settingsFile, layout: layoutOf(join(folder, 'data')) };
   }
 
-  /** A join of a gateway that is not started. Rejects when it is refused. */
+  /** Joins a gateway without starting it. Rejects if the join is refused. */
   async attempt(words: readonly string[], given: object = {}): Promise<CliAnswer> {
     const { settingsFile } = await this.stranger(given);
     return succeeds(cli(settingsFile, 'cluster', 'join', ...words));
   }
 
-  /** A witness: a folder with settings and no gateway; `given`: address and token. Gives its settings file. */
+  /** Adds a witness: a folder with settings and no gateway. `given`: the address and token. Returns its settings file. */
   async witness(given?: readonly string[]): Promise<string> {
     const [client, members] = await Promise.all([freePort(), freePort()]);
     const folder = mkdtempSync(join(this.folder, 'sealgate-witness-'));
@@ -188,7 +191,7 @@ export class ScratchCluster {
     return gateway.admin.query<ClusterStatus>('cluster.status');
   }
 
-  /** Waits until a gateway sees the cluster so. */
+  /** Waits until the cluster status on a gateway satisfies the condition. */
   async settled(gateway: Gateway, holds: (status: ClusterStatus) => boolean): Promise<ClusterStatus> {
     let last: ClusterStatus | Error | null = null;
     await until(
@@ -207,7 +210,7 @@ export class ScratchCluster {
     return last as unknown as ClusterStatus;
   }
 
-  /** All see that so many members vote and that changes can be made. */
+  /** Waits until all gateways see this many voters and can make changes. */
   async voting(count: number): Promise<void> {
     await this.settled(
       this.first,
@@ -216,14 +219,14 @@ export class ScratchCluster {
     );
   }
 
-  /** This gateway can make changes and sees all members. */
+  /** Waits until this gateway can make changes and sees all members. */
   async whole(gateway: Gateway): Promise<void> {
     await this.settled(gateway, ({ members, writable }) => writable && members.every((m) => m.alive));
   }
 
   /**
-   * It is the only member that is left, and what follows the removal of the others is done: until then it restarts its
-   * etcd, twice, and for these moments no changes can be made.
+   * Waits until it is the only member left and the clean-up after the removals is done. Until then it restarts its etcd
+   * twice, and briefly cannot make changes.
    */
   async alone(gateway: Gateway): Promise<ClusterStatus> {
     return this.settled(
@@ -239,20 +242,20 @@ export class ScratchCluster {
         const rows = await on.admin.query<{ domain: string }[]>('people.domains');
         return rows.some((row) => row.domain === domain);
       } catch {
-        return false; // It is starting.
+        return false; // It is still starting.
       }
     };
     await until(shown, SETTLE_MS, () => `${domain} is not there\n${this.output()}`);
   }
 
-  /** What the processes of all gateways wrote. */
+  /** The output of all gateway processes. */
   output(): string {
     return this.gateways.map((gateway, i) => `── gateway ${i + 1}\n${gateway.output()}`).join('\n');
   }
 
   async remove(): Promise<void> {
     for (const gateway of this.gateways) await gateway.stop();
-    // Also of a gateway that did not start.
+    // Including those of a gateway that did not start.
     for (const name of readdirSync(this.folder)) await stopEngines(layoutOf(join(this.folder, name, 'data')));
     for (const gateway of this.gateways) await gateway.remove();
     this.#options.wires?.close();
@@ -291,7 +294,7 @@ export class ScratchCluster {
   }
 }
 
-/** When the voters change, the ledgers open the log anew, and for a moment no changes can be made: asked again until then. */
+/** When the voters change, the ledgers reopen the log and briefly reject changes, so retry until they accept them. */
 async function onceWritable(command: () => Promise<CliAnswer>): Promise<CliAnswer> {
   let made: CliAnswer | null = null;
   await until(
@@ -305,7 +308,7 @@ async function onceWritable(command: () => Promise<CliAnswer>): Promise<CliAnswe
   return succeeds(Promise.resolve(made!));
 }
 
-/** Rejects when the command did not end well. */
+/** Rejects if the command fails. */
 export async function succeeds(running: Promise<CliAnswer>): Promise<CliAnswer> {
   const answer = await running;
   if (answer.code !== 0) throw new Error(`exit code ${answer.code}: ${answer.out}${answer.error}`);

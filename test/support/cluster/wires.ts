@@ -1,30 +1,32 @@
 /**
- * The wires between gateways under test, which can be cut: each port of a gateway that others dial is one of ours, and
- * octets go on to the gateway's own while they may. Needs neither root nor namespaces.
+ * Links between test gateways that can be cut. Every port that other gateways connect to is a proxy of ours, which
+ * forwards to the gateway's real port while the link is up. Needs neither root nor namespaces.
  *
  *   const wires = new Wires();
  *   const port = await wires.lay({ folder, host: '127.0.0.2', port: 2379 });   // the port to advertise
- *   wires.cut(a, b);        // nothing from a to b any more; the other way as before
+ *   wires.cut(a, b);        // blocks traffic from a to b, but not the reverse
  *   wires.heal();
  *
- * With a length every octet between two gateways takes that long, each way; nothing within one gateway does.
+ * A link's length delays all data between two gateways by that long in each direction. Traffic within one gateway is
+ * not delayed.
  *
- * A cut is that of a cable: connections stay open and silent, what was sent is kept by the system and comes after
- * healing, unless one side has given up; a new connection waits. Who dials is found by its process (/proc): one that
- * names a gateway's folder in its command line is that gateway's, any other is nobody's and is never cut.
+ * A cut behaves like a pulled cable: connections stay open and silent, data is buffered by the system and arrives after
+ * healing unless one side has given up, and new connections wait. The connecting side is identified through /proc: a
+ * process whose command line contains a gateway's folder belongs to that gateway, and any other process is never cut
+ * off.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 export interface WireEnd {
-  /** Of the gateway that is reached: a folder that all its processes name. */
+  /** Identifies the target gateway: a folder in the command line of all its processes. */
   readonly folder: string;
   /** Where it listens. */
   readonly host: string;
   readonly port: number;
 }
 
-/** Octets of one connection: `dialer` is a gateway's folder, or empty. */
+/** One proxied connection. `dialer` is a gateway's folder, or empty. */
 interface Connection {
   readonly dialer: string;
   readonly end: WireEnd;
@@ -40,14 +42,14 @@ export class Wires {
   readonly #folders = new Set<string>();
   readonly #connections = new Set<Connection>();
   readonly #cut = new Set<string>();
-  /** Which gateway's a process is, as it was found last. */
+  /** The gateway that each process belongs to, as last determined. */
   #processes = new Map<string, string>();
 
   constructor(options: { readonly lengthMs?: number } = {}) {
     this.#lengthMs = options.lengthMs ?? 0;
   }
 
-  /** Takes connections on `port` of 127.0.0.1 for it. */
+  /** Accepts connections for it on `port` of 127.0.0.1. */
   async lay(end: WireEnd): Promise<void> {
     this.#folders.add(end.folder);
     const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (near) =>
@@ -60,13 +62,13 @@ export class Wires {
     });
   }
 
-  /** Gateways by their folders. */
+  /** Gateways are identified by their folders. */
   cut(from: string, to: string): void {
     this.#cut.add(wire(from, to));
     this.#settle();
   }
 
-  /** All of a gateway's wires to the others, both ways. */
+  /** Cuts all links between a gateway and the others, in both directions. */
   isolate(folder: string): void {
     for (const other of this.#folders) {
       if (other === folder) continue;
@@ -98,7 +100,7 @@ export class Wires {
     for (const connection of this.#connections) this.#goOn(connection);
   }
 
-  /** A connection comes about when both ways are whole; afterwards each way is on its own. */
+  /** A connection is established only when both directions are up; after that, each direction is independent. */
   #goOn(connection: Connection): void {
     const { dialer, end, near } = connection;
     const there = !this.#cut.has(wire(dialer, end.folder));
@@ -135,7 +137,7 @@ export class Wires {
 
 const wire = (from: string, to: string): string => `${from} > ${to}`;
 
-/** What comes in leaves on the other side, as late as the wire is long; so does the end. */
+/** Forwards data and the end of the stream, delayed by the link's length. */
 function carry(from: Socket, to: Socket, lengthMs: number): void {
   const later = (leave: () => void): void => {
     if (lengthMs === 0) leave();
@@ -152,7 +154,7 @@ function carry(from: Socket, to: Socket, lengthMs: number): void {
   from.on('end', () => later(() => to.end()));
 }
 
-/** Sides whose octets wait for the wire to be whole. */
+/** Sockets whose data waits for the link to heal. */
 const stopped = new WeakSet<Socket>();
 
 function flow(from: Socket, to: Socket, whole: boolean): void {
@@ -165,7 +167,7 @@ function flow(from: Socket, to: Socket, whole: boolean): void {
   }
 }
 
-/** `socket:[inode]` of the other side of a connection on loopback, proc(5); null when it has gone again. */
+/** The `socket:[inode]` of the other end of a loopback connection, see proc(5); null if it has already closed. */
 function socketOf(remotePort: number, localPort: number): string | null {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
   const [theirs, ours] = [`:${hex(remotePort)}`, `:${hex(localPort)}`];
@@ -192,7 +194,7 @@ function holds(pid: string, socket: string): boolean {
   return entries.some((entry) => ifThere(() => readlinkSync(`${folder}/${entry}`)) === socket);
 }
 
-/** Null when the process has ended meanwhile, or is another user's. */
+/** Null if the process has exited meanwhile, or belongs to another user. */
 function ifThere<T>(look: () => T): T | null {
   try {
     return look();

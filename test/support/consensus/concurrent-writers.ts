@@ -1,6 +1,7 @@
 /**
- * Property: several writers at once on few streams, each with the version it believes in, some asking twice with the
- * same ids. Afterwards every acknowledged event stands once, where its writer was told, and every stream is contiguous.
+ * Property: several writers append concurrently to a few streams, each with its own expected version, and some repeat a
+ * request with the same IDs. Afterwards every acknowledged event appears once, at the reported position, and every
+ * stream is contiguous.
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -14,9 +15,9 @@ const WRITERS_MAX = 6;
 interface Step {
   readonly stream: number;
   readonly count: number;
-  /** Asks again with the same ids, at once. */
+  /** Repeats the request at once, with the same IDs. */
   readonly twice: boolean;
-  /** Believes in this version instead of asking; null asks first. */
+  /** The version to expect without reading it; null reads it first. */
   readonly believes: number | null;
 }
 

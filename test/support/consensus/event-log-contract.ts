@@ -1,7 +1,7 @@
 /**
- * What every engine of the event log must do, whatever stands behind the port: run with a factory for each engine.
+ * The contract of every event log implementation. Run it with a factory for each one.
  *
- * The engine under test signs as one node whose key `keys` knows.
+ * The log under test signs as a single node whose key `keys` knows.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -44,7 +44,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal(log.status().writable, true);
     });
 
-    it('gives back what was appended, field by field', async () => {
+    it('returns what was appended, field by field', async () => {
       const stream = fresh();
       const given = draft(stream, {
         reason: 'Grüße, 鍵 — 🔑',
@@ -90,14 +90,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.deepEqual(await versions(b), [1, 2]);
     });
 
-    it('takes one stream for another never, however their names are alike', async () => {
+    it('never confuses streams with similar names', async () => {
       const a = fresh();
       await log.append([draft(a), draft(`${a}\0`), draft(`${a}/x`)], { expect: 'any' });
       assert.equal((await all(log.readStream(a))).length, 1);
       assert.equal((await all(log.readStream(`${a}\0`))).length, 1);
     });
 
-    it('refuses a wrong expected version, records nothing, and says the right one', async () => {
+    it('rejects a wrong expected version, records nothing, and reports the right one', async () => {
       const stream = fresh();
       await log.append([draft(stream), draft(stream)], { expect: { stream, version: 0 } });
       const { position } = await log.head('local');
@@ -120,7 +120,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       );
     });
 
-    it('records the same ids once and gives the same answer', async () => {
+    it('records the same IDs once and gives the same response', async () => {
       const stream = fresh();
       const batch = [draft(stream), draft(stream)];
       const once = await log.append(batch, { expect: { stream, version: 0 } });
@@ -129,7 +129,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal((await all(log.readStream(stream))).length, 2);
     });
 
-    it('records the same ids once, asked ten times at once', async () => {
+    it('records the same IDs once for ten concurrent requests', async () => {
       const stream = fresh();
       const batch = [draft(stream), draft(stream)];
       const ten = Array.from({ length: 10 }, () => log.append(batch, { expect: { stream, version: 0 } }));
@@ -139,7 +139,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal((await all(log.readStream(stream))).length, 2);
     });
 
-    it('refuses a batch that repeats another one only in part', async () => {
+    it('rejects a batch that only partly repeats another', async () => {
       const stream = fresh();
       const [a, b, c] = [draft(stream), draft(stream), draft(stream)];
       await log.append([a, b], { expect: 'any' });
@@ -153,7 +153,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal((await all(log.readStream(stream))).length, 2);
     });
 
-    it('refuses what is too large', async () => {
+    it('rejects what is too large', async () => {
       const payload = Buffer.alloc(PAYLOAD_BYTES_MAX + 1);
       const large = { code: 'too-large' };
       await assert.rejects(log.append([draft(fresh(), { payload })], { expect: 'any' }), large);
@@ -166,14 +166,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await assert.rejects(log.append([draft('x'.repeat(600))], { expect: 'any' }), large);
     });
 
-    it('takes the largest payload', async () => {
+    it('accepts the largest payload', async () => {
       const payload = Buffer.alloc(PAYLOAD_BYTES_MAX, 0x5a);
       const { first } = await log.append([draft(fresh(), { payload })], { expect: 'any' });
       const [stored] = await all(log.read(first, first));
       assert.ok(Buffer.from(stored!.payload).equals(payload));
     });
 
-    it('rejects a draft that no caller should build, and goes on', async () => {
+    it('rejects a draft that no caller should build, and continues', async () => {
       await assert.rejects(log.append([], { expect: 'any' }), TypeError);
       await assert.rejects(log.append([draft('a\ud800')], { expect: 'any' }), TypeError);
       await assert.rejects(log.append([draft('')], { expect: 'any' }), TypeError);
@@ -181,7 +181,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await log.append([draft(fresh())], { expect: 'any' });
     });
 
-    it('does not begin what was called off', async () => {
+    it('does not start an aborted append', async () => {
       const stream = fresh();
       const signal = AbortSignal.abort(new Error('called off'));
       await assert.rejects(log.append([draft(stream)], { expect: 'any', signal }), /called off/);
@@ -200,7 +200,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.deepEqual(await positions(3n, 2n), []);
     });
 
-    it('tells a subscriber the past, then the present, in order and without a gap', async () => {
+    it('gives a subscriber past events and then new ones, in order and without a gap', async () => {
       const { position } = await log.head('local');
       const seen: bigint[] = [];
       const wanted = position + 300n;
@@ -219,7 +219,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       );
     });
 
-    it('waits for the handler before it gives the next event', async () => {
+    it('waits for the handler before it delivers the next event', async () => {
       let busy = 0;
       let most = 0;
       const seen: StoredEvent[] = [];
@@ -238,7 +238,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.ok(seen.length <= 51, 'nothing after stop but what was under way');
     });
 
-    it('resumes at any position, also one that is still to come', async () => {
+    it('resumes at any position, even a future one', async () => {
       const { position } = await log.head('local');
       const { promise, resolve } = Promise.withResolvers<bigint>();
       const subscription = log.subscribe(position + 2n, (event) => resolve(event.position));
@@ -249,14 +249,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await subscription.done;
     });
 
-    it('tells of a handler that threw', async () => {
+    it('reports a handler that threw', async () => {
       const subscription = log.subscribe(1n, () => {
         throw new Error('projection is broken');
       });
       await assert.rejects(subscription.done, /projection is broken/);
     });
 
-    it('keeps a snapshot with its position, the newest of each name', async () => {
+    it('keeps the newest snapshot of each name, with its position', async () => {
       const at = await log.head('local');
       assert.equal(await log.snapshots.load('people'), null);
       await log.snapshots.save('people', at, Buffer.from('old'));
@@ -269,7 +269,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal((await log.snapshots.load('empty'))!.data.length, 0);
     });
 
-    it('has no snapshot of another history', async () => {
+    it('returns no snapshot from another history', async () => {
       const at = await log.head('local');
       await log.snapshots.save('foreign', { ...at, hash: Buffer.alloc(32, 1) }, Buffer.from('x'));
       assert.equal(await log.snapshots.load('foreign'), null);
@@ -279,7 +279,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       assert.equal(await log.snapshots.load('lineage'), null);
     });
 
-    it('an append that is called after another was answered comes behind it', async () => {
+    it('orders an append after one that was already acknowledged', async () => {
       const streamsOf = Array.from({ length: 8 }, () => fresh());
       await Promise.all(
         streamsOf.map(async (stream) => {
@@ -293,9 +293,9 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       );
     });
 
-    it('keeps streams whole under concurrent writers (property)', () => concurrentWriters(log, fresh));
+    it('keeps streams contiguous under concurrent writers (property)', () => concurrentWriters(log, fresh));
 
-    it('is the same after it was closed and opened again', async () => {
+    it('is unchanged after it is closed and reopened', async () => {
       const stream = fresh();
       const batch = [draft(stream), draft(stream)];
       const once = await log.append(batch, { expect: { stream, version: 0 } });

@@ -1,9 +1,9 @@
 /**
- * A quorum in memory, and each gateway's way to it. The store itself never errs; requests can get lost, stay unanswered
- * or arrive late, and watches can lie as etcd's have.
+ * An in-memory quorum, with a client for each gateway. The store itself is always correct, but requests can be lost,
+ * unanswered or late, and watches can misbehave as etcd's have.
  *
  *   const quorum = new FakeQuorum();
- *   const client = quorum.client();          // or client(faults), clock as given to the quorum
+ *   const client = quorum.client();          // or client(faults), with the quorum's clock
  */
 import type { LogClock } from '#consensus/checkpoints.ts';
 import {
@@ -16,7 +16,7 @@ import {
 import { FakeStore, type Revision } from './fake-store.ts';
 import { NO_FAULTS, type QuorumFaults, type RequestKind } from './quorum-faults.ts';
 
-/** Runs at once, in the next turn of the loop: no time passes. */
+/** Runs in the next turn of the event loop, without any time passing. */
 const NEXT_TURN: LogClock = {
   nowMs: () => Date.now(),
   elapsedMs: () => performance.now(),
@@ -35,7 +35,7 @@ const NEVER = new Promise<never>(() => {});
 export class FakeQuorum {
   readonly store = new FakeStore();
   readonly clock: LogClock;
-  /** False: no majority; reads that are serializable still work. */
+  /** False: there is no majority, but serializable reads still work. */
   reachable = true;
 
   constructor(clock: LogClock = NEXT_TURN) {
@@ -48,7 +48,7 @@ export class FakeQuorum {
 }
 
 export class FakeClient implements KeyValueQuorum {
-  /** False: this gateway alone is cut off. */
+  /** False: only this gateway is cut off. */
   reachable = true;
   readonly #quorum: FakeQuorum;
   readonly #faults: QuorumFaults;
@@ -105,7 +105,7 @@ export class FakeClient implements KeyValueQuorum {
   ): Watch {
     const { store, clock } = this.#quorum;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    promise.catch(() => {}); // Seen by whoever awaits it.
+    promise.catch(() => {}); // A caller that awaits it still sees the error.
     const queue: { changes: readonly WatchChange[]; revision: bigint }[] = [];
     let told: (() => void) | null = null;
     const end = (error: QuorumError | null): void => {
@@ -145,12 +145,15 @@ export class FakeClient implements KeyValueQuorum {
     return { done: promise, stop: () => end(null) };
   }
 
-  /** Ends all watches, as a member that restarts does. */
+  /** Ends all watches, as a restarting member does. */
   breakWatches(): void {
     for (const end of [...this.#watches]) end(new QuorumError('unavailable', 'the watch is broken'));
   }
 
-  /** The gateway's process is dead: nothing it asked for is answered any more, what was sent may still be done. */
+  /**
+   * Simulates the death of the gateway's process: no request is answered any more, but those already sent may still be
+   * executed.
+   */
   kill(): void {
     this.#dead = true;
     this.close();
@@ -167,7 +170,7 @@ export class FakeClient implements KeyValueQuorum {
     const fate = this.#faults.fate(kind);
     await this.#pass(this.#faults.latencyMs());
     if (this.#dead) {
-      if (fate === 'ok') attempt(run); // It was on its way.
+      if (fate === 'ok') attempt(run); // The request was in flight.
       await NEVER;
     }
     if (!this.reachable || fate === 'lost' || !(this.#quorum.reachable || local)) {

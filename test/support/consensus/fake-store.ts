@@ -1,6 +1,6 @@
 /**
- * The servers behind the fake quorum: one ordered map with revisions, transactions, leases and compaction, as etcd has
- * them (API v3). In memory, synchronous, never wrong; what can go wrong on the way to it is fake-quorum.ts.
+ * The servers behind the fake quorum: one ordered map with revisions, transactions, leases and compaction, as in etcd
+ * (API v3). It is in memory, synchronous and always correct; fake-quorum.ts simulates the faults on the way to it.
  */
 import {
   type Compare,
@@ -16,7 +16,7 @@ import {
   type WatchChange,
 } from '#consensus/key-value-quorum.ts';
 
-const REQUEST_BYTES_MAX = 1.5 * 1024 * 1024; // etcd's --max-request-bytes, its default.
+const REQUEST_BYTES_MAX = 1.5 * 1024 * 1024; // The default of etcd's --max-request-bytes.
 const EMPTY = new Uint8Array();
 
 /** All changes of one revision. */
@@ -27,9 +27,9 @@ export interface Revision {
 
 export class FakeStore {
   revision = 1n;
-  /** Refuses whatever needs space, as etcd with the NOSPACE alarm. */
+  /** Rejects every request that needs space, as etcd does under the NOSPACE alarm. */
   full = false;
-  /** The next put of a key in this folder is done and refused all the same, then the store is full: as etcd's quota is. */
+  /** The next put under this prefix is applied but still rejected, and the store is then full. That is how etcd's quota behaves. */
   fillsUpWith: string | null = null;
   history: Revision[] = [];
   readonly leases = new Map<bigint, { ttlMs: number; expiresMs: number }>();
@@ -67,7 +67,7 @@ export class FakeStore {
     return { values, more: keys.length > limit, revision: this.revision };
   }
 
-  /** Hears every change from now on; what came since `from` is in `history`. */
+  /** Subscribes to every change from now on; changes since `from` are in `history`. */
   listen(on: (revision: Revision) => void): () => void {
     this.#listeners.add(on);
     return () => this.#listeners.delete(on);
@@ -189,7 +189,7 @@ export class FakeStore {
     return this.#keys.slice(this.#indexOf(key), this.#indexOf(end));
   }
 
-  /** Where the key stands, or would. */
+  /** The index of the key, or where it would be inserted. */
   #indexOf(key: string): number {
     let low = 0;
     let high = this.#keys.length;

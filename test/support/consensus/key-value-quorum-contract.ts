@@ -1,7 +1,7 @@
 /**
- * What every key-value quorum must do: run against the fake and against real members, so that the fake stays honest.
+ * The contract of every key-value quorum. It runs against both the fake and real members, which keeps the fake honest.
  *
- * The factory gives two gateways' ways to the same, empty store.
+ * The factory returns two gateways' clients for the same empty store.
  */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
@@ -55,7 +55,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       return values.map(({ key }) => key.slice(at.length));
     };
 
-    it('reads what the other one has put, with its revisions', async () => {
+    it('reads what the other client has put, with its revisions', async () => {
       const created = await put('a', 'first');
       const changed = await put('a', 'second');
       assert.ok(changed > created);
@@ -69,7 +69,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(more, false);
     });
 
-    it('gives ranges in order, without their end, cut at the limit, also without values', async () => {
+    it('returns ranges in order, excluding their end, up to the limit, and optionally without values', async () => {
       for (const key of ['c', 'a', 'b', 'd']) await put(key, key);
       assert.deepEqual(await keysOf(two), ['a', 'b', 'c', 'd']);
       const part = await two.range({ key: `${at}a`, end: `${at}c` });
@@ -84,7 +84,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.deepEqual((await two.range({ key: `${at}none` })).values, []);
     });
 
-    it('holds any octets and an empty value', async () => {
+    it('stores any bytes and an empty value', async () => {
       const all = Uint8Array.from({ length: 256 }, (_, i) => i);
       const success = [
         { type: 'put' as const, key: `${at}all`, value: all },
@@ -96,7 +96,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(values[1]!.value.length, 0);
     });
 
-    it('does one branch of a transaction, whole, by the revisions it compares', async () => {
+    it('executes one branch of a transaction atomically, according to the revisions that it compares', async () => {
       const revision = await put('head', 'x');
       const txn = {
         compare: [
@@ -133,7 +133,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(found, undefined);
     });
 
-    it('takes the largest transaction the log makes', async () => {
+    it('accepts the largest transaction that the log makes', async () => {
       const success = Array.from({ length: 101 }, (_, i) => ({
         type: 'put' as const,
         key: `${at}${String(i).padStart(3, '0')}`,
@@ -144,7 +144,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(values.length, 101);
     });
 
-    it('tells a watcher what has changed, from any revision on, in order', async () => {
+    it('sends a watcher the changes from any revision on, in order', async () => {
       const first = await put('a', '1');
       await put('a', '2');
       const seen: WatchChange[] = [];
@@ -165,7 +165,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(seen[0]!.value.modRevision, first);
     });
 
-    it('cancels a watch from a revision that was compacted away', async () => {
+    it('cancels a watch from a compacted revision', async () => {
       const first = await put('a', '1');
       const last = await put('a', '2');
       await one.compact(last);
@@ -173,7 +173,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       await assert.rejects(watch.done, code('compacted'));
     });
 
-    it('drops the keys of a lease that was revoked, and keeps those of one that lives', async () => {
+    it('drops the keys of a revoked lease, and keeps those of a live one', async () => {
       const { id, ttlMs } = await one.grant(60_000);
       assert.ok(ttlMs >= 60_000);
       await put('leased', 'x', id);

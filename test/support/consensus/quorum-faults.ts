@@ -1,24 +1,24 @@
-/** What can go wrong between a gateway and the fake quorum: decided here for each request and each piece of a watch. */
+/** The faults between a gateway and the fake quorum, decided for each request and each watch response. */
 import type { WatchChange } from '#consensus/key-value-quorum.ts';
 import type { Revision } from './fake-store.ts';
 
 export type RequestKind = 'read' | 'write';
 
 /**
- * `lost`: surely not done, and said so. `unclear-undone`, `unclear-done`: no answer. `unclear-late`: no answer, and done
- * `delayMs` after the caller has given up.
+ * `lost`: definitely not executed, and reported as such. `unclear-undone`, `unclear-done`: no response. `unclear-late`:
+ * no response, and executed `delayMs` after the caller has given up.
  */
 export type Fate = 'ok' | 'lost' | 'unclear-undone' | 'unclear-done' | 'unclear-late';
 
 export interface QuorumFaults {
-  /** Milliseconds of the given clock until the request is at the store, and again until its answer is back. */
+  /** Milliseconds on the given clock until the request reaches the store, and again until its response returns. */
   latencyMs(): number;
   fate(kind: RequestKind): Fate;
   /** How much later a late request arrives. */
   lateMs(): number;
-  /** Pieces that a watcher is given for one revision: usually that one; none, repeated or older ones when it errs. */
+  /** The responses that a watcher gets for one revision: normally just that one, but none, repeated or older ones on a fault. */
   deliver(revision: Revision, history: readonly Revision[]): readonly (readonly WatchChange[])[];
-  /** True: the watch breaks before this revision is told. */
+  /** True: the watch breaks before this revision is delivered. */
   breakWatch(): boolean;
 }
 
@@ -41,7 +41,7 @@ export interface FaultRates {
   readonly watchBroken: number;
 }
 
-/** Faults by chance; `random` in [0, 1) makes them repeatable. */
+/** Random faults; `random` in [0, 1) makes them repeatable. */
 export function chanceOfFaults(rates: FaultRates, random: () => number): QuorumFaults {
   const happens = (rate: number): boolean => random() < rate;
   const someOf = (history: readonly Revision[]): readonly WatchChange[] =>

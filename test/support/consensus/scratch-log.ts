@@ -1,4 +1,4 @@
-/** A log in a scratch folder, and what tests of it need: a signing key, drafts, a clock that moves by hand. */
+/** A log in a scratch folder, with what its tests need: a signing key, drafts and a manual clock. */
 import { createPrivateKey, createPublicKey, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import { type KeyRing, signerOf } from '#consensus/signing.ts';
 const NODE = 'gateway-1-0a1b2c3d';
 export const CLUSTER = '6f7a2c52-3a0e-4f7e-9a1c-0d6f1b3c5e77';
 
-// The same in child processes: RFC 8032 §7.1, test 1, as PKCS#8 (RFC 8410 §7).
+// Fixed, so that child processes have the same key: RFC 8032 §7.1, test 1, as PKCS#8 (RFC 8410 §7).
 const privateKey = createPrivateKey({
   key: Buffer.from(
     '302e020100300506032b6570042204209d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60',
@@ -37,7 +37,7 @@ export function openLog(folder: string, options: Partial<LevelLogOptions> = {}):
   return LevelEventLog.open({ folder, clusterId: CLUSTER, signer: testSigner, keys: testKeys, ...options });
 }
 
-/** Runs with a log of its own and removes its folder afterwards. */
+/** Runs with a fresh log, and removes its folder afterwards. */
 export async function withLog(run: (log: LevelEventLog, folder: string) => Promise<void>): Promise<void> {
   const folder = await scratchFolder();
   try {

@@ -1,7 +1,8 @@
 /**
- * The answers of all procedures that tokens may call, as JSON Schemas made from the router's types. Run by itself, it writes their file.
+ * JSON Schemas for the responses of all procedures that tokens may call, derived from the router's types. Run by
+ * itself, it writes their file.
  *
- * The compiler only works out these types and checks nothing, so this takes seconds.
+ * The compiler only resolves these types and checks nothing, so this takes seconds.
  */
 import { writeFileSync } from 'node:fs';
 import ts from 'typescript';
@@ -33,7 +34,7 @@ function answerSchemas(): AnswerSchemas {
   return { answers, components: components() };
 }
 
-/** JSON in which what is short stands on one line. */
+/** JSON with short values on one line. */
 function laidOut(value: unknown, indent = ''): string {
   const line = JSON.stringify(value);
   if (typeof value !== 'object' || value === null || line.length <= LINE_CHARS_MAX) return line;

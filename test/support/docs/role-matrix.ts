@@ -1,4 +1,4 @@
-/** The table of who may call what, as docs/reference/role-matrix.md has it. Run by itself, it writes that file. */
+/** Generates the table of who may call what, docs/reference/role-matrix.md. Run by itself, it writes that file. */
 import { writeFileSync } from 'node:fs';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';

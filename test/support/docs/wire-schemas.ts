@@ -1,8 +1,9 @@
 /**
- * JSON Schemas (2020-12) of what `JSON.stringify` makes of values of TypeScript types.
+ * JSON Schemas (2020-12) for the `JSON.stringify` form of TypeScript types.
  *
- * A type with a name becomes a component. Fields and choices are sorted, since the compiler's order depends on what it saw first.
- * Errors: throws, with the place, for a type that JSON loses or refuses (bigint, Map, Buffer, functions) and for `any`.
+ * A named type becomes a component. Fields and alternatives are sorted, because the compiler's order depends on what it
+ * saw first. Throws, with the location, for `any` and for types that JSON loses or rejects (bigint, Map, Buffer,
+ * functions).
  */
 import ts from 'typescript';
 import { COMPONENTS, type Schema } from '#node/admin/server/rest/openapi-document.ts';
@@ -11,9 +12,9 @@ const { TypeFlags: Is } = ts;
 const ABSENT = Is.Undefined | Is.Void;
 
 export interface WireSchemas {
-  /** Of a whole answer. `place` names it in errors. */
+  /** The schema of a whole response. `place` identifies it in errors. */
   schemaOf(type: ts.Type, place: string): Schema;
-  /** What the schemas so far refer to, by name. */
+  /** The components that the schemas so far refer to, by name. */
   components(): Record<string, Schema>;
 }
 
@@ -21,11 +22,11 @@ interface Walk {
   readonly checker: ts.TypeChecker;
   readonly names: ReadonlyMap<ts.Type, ts.Symbol>;
   readonly named: Map<string, { readonly symbol: ts.Symbol; schema: Schema }>;
-  /** Types without a name on the way from the last component to here. */
+  /** The anonymous types on the path from the last component to here. */
   readonly inside: readonly ts.Type[];
 }
 
-/** Only the types that `files` declare lend their names. */
+/** Only types declared in `files` become named components. */
 export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
   const walk: Walk = { checker, names: declaredNames(checker, files), named: new Map(), inside: [] };
   return {
@@ -35,7 +36,7 @@ export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFi
   };
 }
 
-/** The compiler forgets the name of `type RuleBook = z.infer<…>`, so the declarations are asked. */
+/** The compiler forgets the name of `type RuleSet = z.infer<…>`, so read it from the declarations. */
 function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): Map<ts.Type, ts.Symbol> {
   const names = new Map<ts.Type, ts.Symbol>();
   for (const file of files.toSorted((a, b) => (a.fileName < b.fileName ? -1 : 1)))
@@ -48,7 +49,7 @@ function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[])
       const symbol = checker.getSymbolAtLocation(said.name)!;
       const type = checker.getDeclaredTypeOfSymbol(symbol);
       if (!(type.flags & (Is.Object | Is.UnionOrIntersection)) || type.flags & Is.Boolean) continue;
-      if (checker.isArrayLikeType(type)) continue; // All lists of one thing are one type.
+      if (checker.isArrayLikeType(type)) continue; // All arrays of the same element type are one type.
       if (!names.has(type) || (type.aliasSymbol ?? type.symbol) === symbol) names.set(type, symbol);
     }
   return names;
@@ -57,7 +58,7 @@ function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[])
 const partsOf = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
 const has = (type: ts.Type, flags: ts.TypeFlags): boolean => partsOf(type).some((part) => part.flags & flags);
 
-/** In a list and as a whole answer `undefined` becomes null. A field passes `Is.Null`: it is left out instead. */
+/** In an array and as a whole response, `undefined` becomes null. A field passes `Is.Null`, and is omitted instead. */
 function valueSchema(walk: Walk, type: ts.Type, place: string, asNull = Is.Null | ABSENT): Schema {
   if (type.flags & Is.Any) throw new Error(`${place} is any: give it a type`);
   if (type.flags & Is.Unknown) return {};
@@ -162,7 +163,7 @@ function objectSchema(walk: Walk, type: ts.Type, place: string): Schema {
   const fields = type
     .getProperties()
     .map((symbol) => ({ symbol, name: symbol.name, value: checker.getTypeOfSymbol(symbol) }))
-    .filter(({ symbol }) => !String(symbol.escapedName).startsWith('__@')) // Named by a symbol.
+    .filter(({ symbol }) => !String(symbol.escapedName).startsWith('__@')) // Keyed by a symbol.
     .filter(({ value }) => partsOf(value).some((part) => !(part.flags & (ABSENT | Is.Never))))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const properties = fields.map(({ symbol, name, value }) => [
@@ -190,7 +191,7 @@ function described({ checker }: Walk, symbol: ts.Symbol, schema: Schema): Schema
   return description === '' ? schema : { description, ...schema };
 }
 
-/** One of these, said as shortly as it can be: literals of a kind are one `enum`, plain kinds one `type`. */
+/** The shortest schema for a union: literals of one type become an `enum`, and plain types one `type`. */
 function choice(schemas: readonly Schema[]): Schema {
   if (schemas.length === 1) return schemas[0]!;
   const flat = schemas.flatMap((schema) => (schema.anyOf as Schema[] | undefined) ?? [schema]);

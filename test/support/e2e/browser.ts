@@ -1,4 +1,7 @@
-/** Debian's Chromium for the tests: one for all files of a run (test/run.ts), or one with a profile that is removed afterwards. */
+/**
+ * Debian's Chromium for the tests: either shared by all files of a run (test/run.ts), or a separate one whose profile
+ * is removed afterwards.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { type BrowserContext, type BrowserContextOptions, chromium, type Downloa
 
 const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium';
 
-/** Nothing that starts by itself, nothing that calls home. */
+/** No background activity, and no calls home. */
 const ARGUMENTS = [
   '--headless',
   '--no-sandbox', // Tests run as root in containers.
@@ -20,19 +23,22 @@ const ARGUMENTS = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
 ];
 
-/** Ends a step that hangs, and judges no speed: a first page, beside gateways that start, has taken more than 20 seconds. */
+/** Only ends a hung step, and is no speed check: a first page load, next to starting gateways, has taken more than 20 seconds. */
 const PATIENCE_MS = 120_000;
 
 export interface TestBrowser {
   readonly context: BrowserContext;
-  /** Somebody else's browser: other cookies, other settings. */
+  /** Another user's browser, with its own cookies and settings. */
   another(options: BrowserContextOptions): Promise<BrowserContext>;
   dispose(): Promise<void>;
 }
 
 const LOOK = { viewport: { width: 1280, height: 900 }, locale: 'en-GB', acceptDownloads: true };
 
-/** For `testBrowser` in all processes that are started from here on: a start takes as long as a short test. Gives what ends it. */
+/**
+ * Shared by `testBrowser` in all processes started from now on, because a launch takes as long as a short test. Returns
+ * the function that stops it.
+ */
 export async function startSharedBrowser(): Promise<() => Promise<void>> {
   const options = { executablePath: CHROMIUM, args: ARGUMENTS, host: '127.0.0.1' };
   const server = await chromium.launchServer(options);
@@ -74,6 +80,6 @@ function around(context: BrowserContext, dispose: () => Promise<void>): TestBrow
   };
 }
 
-/** What somebody would find in the saved file. Its path is not told when the browser is shared. */
+/** The contents of the saved file. Its path is not available when the browser is shared. */
 export const savedOctets = async (download: Download): Promise<Buffer> =>
   buffer(await download.createReadStream());

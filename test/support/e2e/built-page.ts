@@ -1,10 +1,10 @@
-/** The admin page as it is built for the gateway: once, for all tests, when its sources have changed. */
+/** The production build of the admin UI, built once for all tests if its sources have changed. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
 const BUILD = `import { ensurePageBuilt } from './deploy/prepare.mjs'; ensurePageBuilt();`;
 
-/** Its folder. */
+/** Returns its folder. */
 export function builtPage(): string {
   const build = spawnSync(process.execPath, ['--input-type=module', '-e', BUILD], { encoding: 'utf8' });
   if (build.status !== 0) throw new Error(build.stderr);

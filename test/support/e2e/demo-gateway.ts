@@ -1,4 +1,4 @@
-/** The try-out as a newcomer starts it, but for ports that are free and a data folder that is removed afterwards. */
+/** Demo mode as a newcomer starts it, except with free ports and a data folder that is removed afterwards. */
 
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,19 +8,22 @@ import { stringify } from 'yaml';
 import { freePort } from '../free-port.ts';
 import { until } from '../gateway/until.ts';
 
-const READY_MS = 180_000; // On a machine that does much else.
+const READY_MS = 180_000; // Allows for a busy machine.
 
 export interface TryOut {
   readonly folder: string;
   readonly webUrl: string;
   readonly insidePort: number;
   readonly outsidePort: number;
-  /** What the newcomer reads. */
+  /** The output that the newcomer sees. */
   output(): string;
   remove(): Promise<void>;
 }
 
-/** `program`: what `sealgate` is, with the options it is started with; the sources of this checkout by default. `more`: settings. */
+/**
+ * `program`: the `sealgate` command with its start options, by default the sources of this checkout. `more`: additional
+ * settings.
+ */
 export async function runTryOut(
   program: readonly string[] = [process.execPath, 'node/main.ts'],
   options: SpawnOptions = {},

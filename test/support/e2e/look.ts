@@ -1,4 +1,4 @@
-/** What the browser tests look for on every page: no serious finding of axe, no page wider than its window. */
+/** The checks that browser tests make on every page: no serious axe finding, and no page wider than its window. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -11,7 +11,10 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 
 /** The paths in the menu and in the tabs of the page. */
 export const OFFERED = `[...document.querySelectorAll('a.sg-nav, a.sg-tab')].map((link) => new URL(link.href).pathname)`;
-/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. A closed tab asks for nothing. */
+/**
+ * True once the router has arrived and the page is rendered, with a heading and nothing still loading. An inactive tab
+ * requests nothing.
+ */
 export const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(
   __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
   document.querySelector('main h1') !== null &&
@@ -27,17 +30,17 @@ interface AxeViolation {
 const AT_REST = `new Promise(requestAnimationFrame).then(() => Promise.allSettled(document.getAnimations()
   .filter((one) => one.playState === 'running' && Number.isFinite(one.effect.getComputedTiming().endTime))
   .map((one) => one.finished)))`;
-/** The admin page is covered while a modal dialog is open; dialogs, menus and notifications are outside its root. */
+/** The admin UI is covered while a modal dialog is open; dialogs, menus and notifications are outside its root. */
 const IN_VIEW = `document.querySelector('[role=dialog][aria-modal=true]')?.checkVisibility() ? { exclude: ['#root'] } : document`;
 /** Only serious and critical findings fail a test, so the other rules need not run. */
 const LESSER_RULES_OFF = `Object.fromEntries(axe._audit.rules
   .filter(({ impact }) => impact === 'minor' || impact === 'moderate').map(({ id }) => [id, { enabled: false }]))`;
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block'];
-/** The admin page follows the system's colour scheme by script, other pages by their styles alone. */
+/** The admin UI follows the system's colour scheme by script, and other pages by their styles alone. */
 const hasScheme = (scheme: string): string =>
   `(document.documentElement.dataset.mantineColorScheme ?? '${scheme}') === '${scheme}'`;
 
-/** Of axe: these and no others, or one that is off by default besides the usual ones. */
+/** The axe rules: only these, or the usual ones plus one that is off by default. */
 type Rules = { readonly only: readonly string[] } | { readonly also?: string };
 
 function axeOptions(rules: Rules): string {
@@ -81,12 +84,12 @@ export async function readableInDark(
 }
 
 const NAME_PX_MIN = 80;
-/** Names of which next to nothing is left beside what else is in their line. */
+/** Names that other content on their line has truncated to almost nothing. */
 const SQUEEZED = `[...document.querySelectorAll('[data-truncate]')]
   .filter((one) => one.clientWidth < ${NAME_PX_MIN} && one.scrollWidth > one.clientWidth)
   .map((one) => one.textContent)`;
 
-/** Also when something is still on its way out of a window that has become narrow. */
+/** Allows time for elements that are still moving out of a window that has just become narrow. */
 export async function fitsWidth(page: Page, name: string): Promise<void> {
   let over = 0;
   const fits = async (): Promise<boolean> => {

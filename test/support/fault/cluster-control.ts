@@ -1,6 +1,6 @@
 /**
- * A positive control of the runs that lose a gateway: the same loss with the second copy switched off. What these runs
- * count must then show lost mails; when it does not, it would not show them in the other runs either.
+ * A positive control for the runs that lose a gateway: the same loss with the second copy turned off. The count must
+ * then show lost messages; otherwise it would miss them in the other runs too.
  */
 import { pileUpAndLose } from './cluster-lost.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';

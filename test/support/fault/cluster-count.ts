@@ -1,10 +1,10 @@
-/** What became of the mails that a cluster under faults has accepted, counted at the next hops of all its gateways. */
+/** The fate of the messages that a cluster accepted under faults, counted at the next hops of all its gateways. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import type { SentMail } from './cluster-load.ts';
 
-/** Between the next hop's 250 and the owner's word of it to the copies: gathered, synced, on a busy machine. */
+/** The time between the next hop's 250 and the owner notifying the copies, including batching and syncing on a busy machine. */
 const UNTOLD_MS = 3000;
 
 export interface MailCount {
@@ -13,18 +13,18 @@ export interface MailCount {
   readonly returned: number;
   readonly held: number;
   readonly duplicated: number;
-  /** Sent by a gateway that was stopped, begun after it went on, although another one had sent them. */
+  /** Messages that a suspended gateway began to send after it resumed, although another gateway had already sent them. */
   readonly stale: readonly string[];
   /** Duplicates that no fault explains. */
   readonly unexplained: readonly string[];
   readonly lost: readonly string[];
 }
 
-/** A time at which something was killed, stopped or cut; `performance.now()`. */
+/** A time at which something was killed, suspended or cut off, from `performance.now()`. */
 export interface Fault {
   readonly beganMs: number;
   readonly endedMs: number;
-  /** A gateway that was stopped, and may send nothing that another one has meanwhile. */
+  /** A gateway that was suspended, and must not send anything that another has taken over meanwhile. */
   readonly stale?: Gateway;
 }
 
@@ -36,7 +36,7 @@ interface Arrival {
 
 export class MailCounter {
   readonly #gateways: readonly Gateway[];
-  /** By id, anywhere. */
+  /** By ID, at any next hop. */
   readonly #arrived = new Map<string, Arrival[]>();
   readonly #returned = new Set<string>();
   readonly #seen = new Map<Gateway, number>();
@@ -45,7 +45,7 @@ export class MailCounter {
     this.#gateways = gateways;
   }
 
-  /** Mails neither at a next hop nor held. */
+  /** Messages that neither reached a next hop nor are quarantined. */
   missing(accepted: readonly SentMail[]): SentMail[] {
     this.#look();
     const open = accepted.filter(({ id }) => !this.#arrived.has(id));
@@ -54,7 +54,7 @@ export class MailCounter {
     return open.filter(({ spoolId }) => !held.has(spoolId));
   }
 
-  /** A mail that this gateway accepted after `sinceMs` has arrived. */
+  /** Whether a message that this gateway accepted after `sinceMs` has arrived. */
   flowsOn(gateway: Gateway, accepted: readonly SentMail[], sinceMs: number): boolean {
     this.#look();
     return accepted.some(
@@ -102,7 +102,7 @@ export class MailCounter {
   }
 }
 
-/** The first copy arrived so close to a fault that its owner may not have told of it. */
+/** The first copy arrived so close to a fault that its owner may not have reported the delivery. */
 function isExplained(copies: readonly Arrival[], { beganMs, endedMs }: Fault): boolean {
   const firstMs = Math.min(...copies.map(({ atMs }) => atMs));
   return firstMs > beganMs - UNTOLD_MS && firstMs < endedMs + UNTOLD_MS;

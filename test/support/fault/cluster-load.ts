@@ -1,8 +1,9 @@
 /**
- * Load on a cluster under faults: changes and mails on every gateway, each with an id, each answer kept.
+ * Load for a cluster under faults: changes and messages on every gateway, each with an ID, and every response is
+ * recorded.
  *
- * Changes go to the log as they are, so that the caller knows positions: History checks them against the logs of all
- * gateways. Mails are passed on, encrypted, or returned to their sender; what got 250 must come out.
+ * Changes go directly to the log, so that the caller knows their positions, and History checks them against the logs of
+ * all gateways. Messages are relayed, encrypted or bounced; every one that got a 250 must come out.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -20,32 +21,32 @@ const ALICE = 'alice@example.org';
 export const BOB = 'bob@partner.example';
 const OUTSIDE = 'someone@sender.example';
 const NOBODY = 'nobody@nokey.example';
-const OWN_STREAM = 'fault/'; // Of changes of these callers only.
-/** A change that no caller of a load asks for. */
+const OWN_STREAM = 'fault/'; // The stream for changes by these callers only.
+/** For changes that do not come from the load's callers. */
 export const FOREIGN_STREAM = 'foreign/fault';
 const SHARED_STREAM = `${OWN_STREAM}shared`;
-const BETWEEN_CHANGES_MS = 200; // The faults need the processor, too.
+const BETWEEN_CHANGES_MS = 200; // Leaves CPU time for the faults.
 const BETWEEN_MAILS_MS = 250;
 const ASK_AGAIN_MS = 200;
 const APPEARS_MS = 60_000;
-/** Surely not applied, by the contract of the log. */
+/** Definitely not applied, according to the log's contract. */
 const NOT_APPLIED = new Set(['no-quorum', 'version-conflict', 'fenced', 'too-large', 'quota-full']);
 
 export interface SentMail {
   readonly id: string;
   readonly gateway: Gateway;
   readonly spoolId: string;
-  /** When its 250 came, `performance.now()`. */
+  /** When its 250 reply came, from `performance.now()`. */
   readonly atMs: number;
 }
 
 export class ClusterLoad {
   readonly history = new History();
-  /** Got 250, in order. */
+  /** The messages that got a 250 reply, in order. */
   readonly accepted: SentMail[] = [];
-  /** Mails refused for good: never right. */
+  /** Messages that were rejected permanently, which is always a failure. */
   readonly refused: string[] = [];
-  /** Answers of `changes` and 250s by gateway, counted. */
+  /** Counts of successful changes and of 250 replies, by gateway. */
   readonly changesOn = new Map<Gateway, number>();
   readonly mailsOn = new Map<Gateway, number>();
   readonly #work: Promise<void>[] = [];
@@ -54,7 +55,7 @@ export class ClusterLoad {
   #mails = 0;
   #versionKnown = 0;
 
-  /** What the mails need, on all gateways: a domain of ours, a partner's certificate. */
+  /** Sets up what the messages need on all gateways: a mail domain and an external certificate. */
   static async prepare({ first, gateways }: ScratchCluster, partner: OpensslPartner): Promise<void> {
     await first.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
     const base64 = partner.certificate.toString('base64');
@@ -69,7 +70,7 @@ export class ClusterLoad {
     }
   }
 
-  /** Changes and mails on this gateway until `stop`, or until `ends` is aborted. */
+  /** Runs changes and messages on this gateway until `stop`, or until `ends` is aborted. */
   on(gateway: Gateway, ends: AbortSignal = new AbortController().signal): void {
     const goesOn = (): boolean => this.#running && !ends.aborted;
     this.#work.push(this.#change(gateway, goesOn), this.#send(gateway, goesOn));
@@ -81,7 +82,7 @@ export class ClusterLoad {
     for (const ledger of this.#ledgers) ledger.close();
   }
 
-  /** Of each gateway the whole log, checked against the answers. Throws what is wrong. */
+  /** Checks each gateway's whole log against the responses, and throws on a violation. */
   async check(gateways: readonly Gateway[]): Promise<void> {
     const logs: StoredEvent[][] = [];
     for (const gateway of gateways) logs.push(await wholeLog(gateway));
@@ -103,7 +104,7 @@ export class ClusterLoad {
     }
   }
 
-  /** Asks again with the same ids while nobody can say what became of them. */
+  /** Retries with the same IDs while their outcome is unknown. */
   async #append(ledger: LedgerClient, told: Told, goesOn: () => boolean): Promise<void> {
     for (let unclear = false; ; unclear = true) {
       try {
@@ -120,7 +121,7 @@ export class ClusterLoad {
         }
         if (!NOT_APPLIED.has(code) && code !== 'unresolved' && code !== 'disconnected') throw error;
         if (!goesOn() || code === 'disconnected') return;
-        if (NOT_APPLIED.has(code) && code !== 'no-quorum') return; // This time not; the time before is not known.
+        if (NOT_APPLIED.has(code) && code !== 'no-quorum') return; // This attempt was not applied, but the previous one may have been.
       }
       await pause(ASK_AGAIN_MS);
     }
@@ -168,7 +169,7 @@ export function draftOf(stream: string): Draft {
   };
 }
 
-/** Each process learns of a change by itself: the listener, too, must know the domain before mails count. */
+/** Each process learns of a change independently, so the listener must also know the domain before messages count. */
 async function isTaken(port: number): Promise<boolean> {
   const mail = `From: ${OUTSIDE}\r\nTo: ${ALICE}\r\nSubject: before the load\r\n\r\nhello\r\n`;
   const reply = await submit(port, { from: OUTSIDE, to: [ALICE], mail }).catch(() => '');

@@ -1,6 +1,6 @@
 /**
- * Gateways of a cluster of three are stopped for five seconds, or lost with accepted mail in their
- * spool. What they had accepted is delivered by the others; one that comes back delivers none of it again.
+ * Gateways in a cluster of three are suspended for five seconds, or lost with accepted mail in their spool. The others
+ * deliver what they had accepted, and one that returns delivers none of it again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ScratchClusterOptions } from '../cluster/run-cluster.ts';
@@ -15,11 +15,11 @@ const PAUSE_MS = 5000; // The leases of these gateways last three seconds.
 const WAITING_MAILS = 10;
 
 export interface Losses {
-  /** Of the leader. */
+  /** How often the leader is suspended. */
   readonly pauses: number;
-  /** The last one is for ever. */
+  /** The last loss is permanent. */
   readonly losses: number;
-  /** Then a new gateway takes its place, behind a past of so many events; 0: none does. */
+  /** A new gateway then replaces it, and must catch up on this many events; 0 for no replacement. */
   readonly past: number;
 }
 
@@ -77,7 +77,7 @@ async function loseOne(stage: ClusterStage, random: () => number): Promise<Gatew
   return victim;
 }
 
-/** Mails pile up in its spool, since a process behind it stands still; then nothing of it runs any more. */
+/** Suspends a downstream process so that messages pile up in the spool, then kills the whole gateway. */
 export async function pileUpAndLose(stage: ClusterStage, random: () => number): Promise<Gateway> {
   const victim = stage.gateways[Math.floor(random() * stage.gateways.length)]!;
   const behind = random() < 0.5 ? 'send' : 'protect';

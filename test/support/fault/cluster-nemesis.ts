@@ -1,4 +1,4 @@
-/** What happens to whole gateways under test: killed for good, stopped, cut off. Who leads the engine. */
+/** Faults for whole test gateways (killed, suspended, cut off), and finding the etcd leader. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { administrationAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
@@ -8,20 +8,20 @@ import { until } from '../gateway/until.ts';
 
 const ELECTION_MS = 60_000;
 
-/** All its processes, the supervisor first, so that it starts nothing again; its etcd member, too. */
+/** Signals all its processes, including its etcd member. The supervisor comes first, so that it restarts nothing. */
 export function signalAll({ folder }: Pick<Gateway, 'folder'>, signal: NodeJS.Signals): number {
   const found = processesOf(folder).sort((a, b) => Number(b.isSupervisor) - Number(a.isSupervisor));
   for (const { pid } of found) {
     try {
       process.kill(pid, signal);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // It had just ended by itself.
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // It has just exited by itself.
     }
   }
   return found.length;
 }
 
-/** A machine that breaks: nothing of the gateway runs any more. */
+/** Simulates a machine failure: no process of the gateway runs any more. */
 export async function lose(gateway: Gateway): Promise<void> {
   const gone = gateway.stop('SIGKILL');
   while (signalAll(gateway, 'SIGKILL') > 0) await new Promise((resolve) => setTimeout(resolve, 20));
@@ -38,7 +38,7 @@ function processesOf(folder: string): { pid: number; isSupervisor: boolean }[] {
   return found;
 }
 
-/** Empty when the process has ended meanwhile, or has only not been waited for. */
+/** Empty if the process has exited meanwhile, or is a zombie. */
 function cmdline(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'latin1');
@@ -47,7 +47,7 @@ function cmdline(pid: string): string {
   }
 }
 
-/** The gateway whose member leads the engine, after an election if there is one. */
+/** The gateway whose member is the etcd leader, after any election in progress. */
 export async function leaderOf(gateways: readonly Gateway[]): Promise<Gateway> {
   let leader: Gateway | null = null;
   const isThere = async (): Promise<boolean> => {

@@ -1,6 +1,6 @@
 /**
- * Wires between the gateways of a cluster of three are cut under load: the leader's, a follower's, one
- * way only. Changes go on at all that the majority reaches, mail everywhere; the logs are one after healing.
+ * Cuts links in a cluster of three under load: the leader's, a follower's, or one direction only. Changes continue
+ * wherever the majority is reachable, mail continues everywhere, and the logs converge after healing.
  */
 import { Wires } from '../cluster/wires.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
@@ -8,10 +8,10 @@ import { leaderOf } from './cluster-nemesis.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
 import { seededRandom } from './seeded-random.ts';
 
-/** What is cut between one gateway, the leader or a follower, and all others, or one of them. */
+/** The kinds of cut between one gateway (the leader or a follower) and all or one of the others. */
 const CUTS = ['off', 'mute', 'deaf', 'deaf to one'] as const;
 const VICTIMS = ['leader', 'follower'] as const;
-/** Mail goes on also where no other gateway can be reached; such mail has one copy, and says so. */
+/** Mail continues even where no other gateway is reachable; such a message has a single copy, and is marked so. */
 const SETTINGS = { spool: { shadow: 'prefer', selfFenceGraceMs: 5000 } };
 
 export async function cutWires(rounds: number, seed: number): Promise<FaultResult> {

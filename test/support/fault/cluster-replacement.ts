@@ -1,6 +1,6 @@
 /**
- * A new gateway takes the place of a lost one by one command, and catches up with the whole log, while
- * the others go on. How far it is shows on them.
+ * One command replaces a lost gateway with a new one, which catches up on the whole log while the others continue and
+ * show its progress.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Draft } from '#consensus/event-log.ts';
@@ -16,17 +16,17 @@ const BATCH = 100;
 const BATCHES_AT_ONCE = 4;
 const AGAIN_MS = 200;
 const POLL_MS = 1000;
-const CATCHES_UP_MS = 600_000; // Of a million events on two busy cores.
+const CATCHES_UP_MS = 600_000; // Allows for a million events on two busy cores.
 
 export interface CaughtUp {
   readonly events: number;
-  /** From the command until the log was whole, ms. */
+  /** Milliseconds from the command until the log was complete. */
   readonly tookMs: number;
-  /** Positions of it that another gateway showed meanwhile. */
+  /** Its positions, as another gateway showed them meanwhile. */
   readonly shown: readonly number[];
 }
 
-/** A long past: events that mean nothing, in batches, as fast as the cluster takes them. */
+/** Builds a long history of meaningless events, in batches, as fast as the cluster accepts them. */
 export async function fillLog({ layout }: Gateway, events: number): Promise<void> {
   const ledger = ledgerClient(layout.ledgerSocket);
   let left = Math.ceil(events / BATCH);
@@ -44,7 +44,7 @@ export async function fillLog({ layout }: Gateway, events: number): Promise<void
   }
 }
 
-/** False when the cluster was too busy for it: the same ids once more. */
+/** False if the cluster was too busy; retry with the same IDs. */
 async function recorded(ledger: Pick<LedgerPort, 'append'>, batch: readonly Draft[]): Promise<boolean> {
   try {
     await ledger.append(batch, 'any');

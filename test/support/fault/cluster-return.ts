@@ -1,6 +1,6 @@
 /**
- * Gateways of a cluster of three come back under load: restarted one after the other, after a kill
- * that tore the end of their log, with an old log, with another signing key. Repaired or refused, the others unharmed.
+ * Gateways in a cluster of three return under load: after a rolling restart, after a kill that tore the end of their
+ * log, with an old log, and with another signing key. Each is repaired or rejected, and the others are unharmed.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { lose } from './cluster-nemesis.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
 import { seededRandom } from './seeded-random.ts';
 
-const TORN_BYTES_MAX = 4000; // Some events of the load; LevelDB's records of it lie at the end of its newest log.
+const TORN_BYTES_MAX = 4000; // Covers a few events of the load, whose LevelDB records are at the end of its newest log file.
 const APPEARS_MS = 60_000;
 
 /** Prints each phase as it ends, so that a run that is stopped from outside shows how far it got, and how fast. */
@@ -46,7 +46,7 @@ export async function comeBackAll(rounds: number, seed: number): Promise<FaultRe
   }
 }
 
-/** As an upgrade does it: its engine goes on meanwhile. */
+/** As in an upgrade: its etcd keeps running meanwhile. */
 async function restart(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const beganMs = performance.now();
   stage.endLoadOn(gateway);
@@ -71,7 +71,7 @@ async function tornTail(stage: ClusterStage, gateway: Gateway, random: () => num
   await back(stage, gateway, beganMs);
 }
 
-/** A copy of its log from before changes that the others have made since. */
+/** Restores a copy of its log that predates changes by the others. */
 async function oldLog(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const { ledger } = gateway.layout;
   const copy = `${ledger}.old`;
@@ -90,7 +90,7 @@ async function oldLog(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await back(stage, gateway, beganMs);
 }
 
-/** Whoever signs with a key that was not admitted changes nothing, and does the others no harm. */
+/** A gateway that signs with a key that was not admitted changes nothing, and does not harm the others. */
 async function otherKey(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const { ledger } = gateway.layout;
   const beganMs = await gone(stage, gateway);
@@ -123,7 +123,7 @@ async function gone(stage: ClusterStage, gateway: Gateway): Promise<number> {
   return goneMs;
 }
 
-/** It serves what the others decided while it was away, and takes part again. */
+/** Checks that it serves what the others decided while it was down, and participates again. */
 async function back(stage: ClusterStage, gateway: Gateway, sinceMs: number): Promise<void> {
   for (const each of stage.gateways)
     await stage.step('waiting for all members to be alive', stage.cluster.whole(each));

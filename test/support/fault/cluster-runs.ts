@@ -1,4 +1,4 @@
-/** The long runs on a cluster of three gateways by name, with how many rounds each has. */
+/** The long runs on a cluster of three gateways, by name, with their number of rounds. */
 import { loseWithoutCopies } from './cluster-control.ts';
 import { drainInTurn } from './cluster-drain.ts';
 import { stopAndLose } from './cluster-lost.ts';
@@ -9,15 +9,15 @@ import { type FaultResult, wrongOf } from './cluster-stage.ts';
 interface ClusterRun {
   readonly target: string;
   readonly rounds: number;
-  /** Then a fresh cluster; ROUNDS_PER_CLUSTER when not given. */
+  /** Rounds before a fresh cluster is started; ROUNDS_PER_CLUSTER by default. */
   readonly perCluster?: number;
   run(rounds: number, seed: number): Promise<FaultResult>;
-  /** A control: it is well when mails are lost. */
+  /** A control run, which passes only if messages are lost. */
   readonly mustLose?: true;
 }
 
 const PAST_EVENTS = 1_000_000;
-const ROUNDS_PER_CLUSTER = 10; // Mails and events are compared one by one, in memory.
+const ROUNDS_PER_CLUSTER = 10; // Limited because messages and events are compared one by one, in memory.
 
 export const CLUSTER_RUNS: Readonly<Record<string, ClusterRun>> = {
   'cluster-partition': { target: 'wires cut', rounds: 60, run: cutWires },
@@ -48,7 +48,7 @@ export const CLUSTER_RUNS: Readonly<Record<string, ClusterRun>> = {
   'cluster-return': { target: 'gateways that come back', rounds: 12, run: comeBackAll },
 };
 
-/** True when all went well; what went wrong is told with its seed. */
+/** Returns true on success. A failure is reported with its seed. */
 export async function runCluster(
   { target, rounds: usual, perCluster = ROUNDS_PER_CLUSTER, run, mustLose }: ClusterRun,
   rounds: number = usual,

@@ -1,7 +1,7 @@
 /**
- * A cluster of three under load, round after round of faults, and what is true of it in the end.
+ * A cluster of three under load, through rounds of faults, and the invariants that must hold at the end.
  *
- * A round's faults come from its seed. Nothing is timed but by conditions: a busy machine is slower, not wrong.
+ * Each round's faults come from its seed. Every wait is on a condition, so a busy machine is only slower.
  */
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, ScratchCluster, type ScratchClusterOptions } from '../cluster/run-cluster.ts';
@@ -18,23 +18,23 @@ import { within } from './within.ts';
 
 const GATEWAYS = 3;
 const DEFERRING = 'deferring.example';
-const GOES_ON_MS = 120_000; // Elections, leases, ten seconds a mail without a place for its copy: on two busy cores.
+const GOES_ON_MS = 120_000; // Allows for elections, leases, and ten seconds per message that has no place for its copy, on two busy cores.
 const SETTLES_MS = 180_000;
-const STEP_MS = 240_000; // More than the limits inside a step, whose messages say more.
+const STEP_MS = 240_000; // Longer than the timeouts within a step, whose messages are more specific.
 const CHECKED_EVENTS_MAX = 50_000n;
 
 export interface FaultResult extends MailCount {
   readonly seed: number;
   readonly rounds: number;
   readonly changes: number;
-  /** Mails answered with 5xx. */
+  /** Messages that got a 5xx reply. */
   readonly refused: readonly string[];
   readonly faults: Readonly<Record<string, number>>;
-  /** From each fault until what it was about was well again, ms, in order. */
+  /** Milliseconds from each fault until recovery, in order. */
   readonly recoveredMs: readonly number[];
 }
 
-/** What must not be: each list is empty, or names what went wrong. */
+/** The violations: each list is empty, or names what went wrong. */
 export function wrongOf({ lost, stale, unexplained, refused }: FaultResult): string[] {
   return [
     ...lost.map((mail) => `lost: ${mail}`),
@@ -123,7 +123,7 @@ export class ClusterStage {
     return within(work, STEP_MS, () => `seed ${this.seed}: ${what}\n${this.#output()}`);
   }
 
-  /** Each of them makes changes, and mails that it accepted after `sinceMs` arrive. */
+  /** Waits until each of them makes changes, and messages that it accepted after `sinceMs` arrive. */
   async goesOn(gateways: readonly Gateway[], sinceMs: number): Promise<void> {
     await Promise.all(
       gateways.map(async (gateway) => {
@@ -167,8 +167,8 @@ export class ClusterStage {
   }
 
   /**
-   * Ends the load; everything that was accepted comes out; the logs of `gateways` are one. Logs too long for the memory
-   * of this process are compared by their heads alone.
+   * Stops the load, then checks that everything accepted comes out and that the logs of `gateways` are identical. Logs
+   * that are too long for this process's memory are compared by their heads only.
    */
   async end(rounds: number, gateways: readonly Gateway[] = this.gateways): Promise<FaultResult> {
     await this.step('stopping the load', this.load.stop());

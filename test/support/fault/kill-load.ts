@@ -1,8 +1,8 @@
 /**
- * A gateway under load whose processes are killed at random, one or all, again and again.
+ * A gateway under load whose processes are repeatedly killed at random, one at a time or all together.
  *
- * Each mail carries an id. What got 250 is looked for at the end: delivered, returned to its sender, or held; nothing
- * else may become of it. Duplicates are counted, and each must lie around a kill.
+ * Each message carries an ID. At the end, every message that got a 250 must have been delivered, bounced or
+ * quarantined. Duplicates are counted, and each must coincide with a kill.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,10 +17,10 @@ const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const nobody = 'nobody@nokey.example';
 
-const KILLS_PER_ROUND = 10; // Then all at once: a new supervisor, so that its waits do not grow without end.
+const KILLS_PER_ROUND = 10; // After this many, kill all at once: a new supervisor keeps the restart back-off from growing without limit.
 const SENDERS = 4;
-const SETTLE_MS = 120_000; // After the last kill: everything that was accepted has left by then.
-/** Between the next hop's 250 and our mark, or between queue and spool: a sync and what it waits for on a busy machine. */
+const SETTLE_MS = 120_000; // The time after the last kill by which everything accepted must have left.
+/** The window between the next hop's 250 and our record of it, or between queue and spool: one sync on a busy machine. */
 const UNMARKED_MS = 3_000;
 
 export interface KillCount {
@@ -31,12 +31,12 @@ export interface KillCount {
   readonly returned: number;
   readonly held: number;
   readonly duplicated: number;
-  /** Of what was killed around the first copy. */
+  /** By the process that was killed around the first copy. */
   readonly duplicatedBy: Readonly<Record<string, number>>;
   /** Duplicates that no kill explains. */
   readonly unexplained: readonly string[];
   readonly lost: readonly string[];
-  /** Where the lost ones were last seen: files and records that bear their spool id. */
+  /** Where the lost messages were last seen: files and records with their spool ID. */
   readonly traces: readonly string[];
 }
 
@@ -71,7 +71,7 @@ export async function killUnderLoad(kills: number, seed: number, budgetMs: numbe
   }
 }
 
-/** Mails one after the other; most are passed on, some are encrypted, some go back to their sender. */
+/** Sends messages one after another. Most are relayed, some are encrypted, and some are bounced. */
 async function sendWhile(
   gateway: Gateway,
   load: { readonly running: boolean },
@@ -107,9 +107,9 @@ async function killAtRandom(
     await rest();
     const supervisor = gateway.process().pid;
     if (supervisor === undefined) throw new Error('the gateway does not run');
-    const children = childrenOf(supervisor).filter(({ name }) => name !== 'start'); // Not yet itself.
+    const children = childrenOf(supervisor).filter(({ name }) => name !== 'start'); // Not yet running as itself.
     if (done.length % (KILLS_PER_ROUND + 1) === KILLS_PER_ROUND) {
-      const gone = gateway.stop('SIGKILL'); // The supervisor first, or it would start others.
+      const gone = gateway.stop('SIGKILL'); // The supervisor first, or it would restart the others.
       for (const child of children) killNow(child.pid);
       await gone;
       done.push({ name: 'all', atMs: performance.now() });
@@ -126,22 +126,22 @@ function killNow(pid: number): boolean {
   try {
     return process.kill(pid, 'SIGKILL');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // It had just ended by itself.
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // It has just exited by itself.
     throw error;
   }
 }
 
 interface Arrivals {
-  /** By id: when copies of it arrived. */
+  /** The arrival times of each message's copies, by ID. */
   readonly delivered: Map<string, number[]>;
   readonly returned: Map<string, number[]>;
-  /** Mails looked at. */
+  /** How many messages have been examined. */
   seen: number;
 }
 
 const found = new WeakMap<Gateway, Arrivals>();
 
-/** Each mail is looked at once: this is asked again and again. */
+/** Examines each message only once, because this is polled. */
 function arrivals(gateway: Gateway): Arrivals {
   const known = found.get(gateway) ?? { delivered: new Map(), returned: new Map(), seen: 0 };
   found.set(gateway, known);
@@ -179,7 +179,7 @@ function count(
   const { delivered, returned } = arrivals(gateway);
   const held = heldSpoolIds(gateway);
   const twice = [...delivered, ...returned].filter(([, times]) => times.length > 1);
-  /** Kills between which and the first copy lies less than what is unmarked, before the second copy. */
+  /** The kills that came within the unrecorded window of the first copy, and before the second copy. */
   const around = (times: readonly number[]): string[] => {
     const [first = 0, again = 0] = times;
     return done

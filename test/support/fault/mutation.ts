@@ -1,8 +1,8 @@
-/** Mutations of real input, from a seed: the same run again for the same seed. */
+/** Seeded mutations of real input: the same seed gives the same run. */
 import assert from 'node:assert/strict';
 import { cpuMs } from '../cpu-clock.ts';
 
-/** Mulberry32: whole numbers below the given one. */
+/** Mulberry32: integers below the given bound. */
 function randomOf(seed: number): (below: number) => number {
   let state = seed | 0;
   return (below) => {
@@ -15,7 +15,7 @@ function randomOf(seed: number): (below: number) => number {
 
 type Random = ReturnType<typeof randomOf>;
 
-/** One to six changes: a bit, an octet, a token, a cut, a repetition, a piece of another input. */
+/** One to six changes: a bit, a byte, a token, a truncation, a repetition, or a piece of another input. */
 function mutated(corpus: readonly Buffer[], tokens: readonly Buffer[], random: Random): Buffer {
   const pick = (): Buffer => corpus[random(corpus.length)] as Buffer;
   let bytes: Buffer = Buffer.from(pick());
@@ -37,7 +37,7 @@ function mutated(corpus: readonly Buffer[], tokens: readonly Buffer[], random: R
   return bytes;
 }
 
-/** Generous for a loaded machine; what is fed here takes some milliseconds. */
+/** Generous, for a loaded machine; each input takes a few milliseconds. */
 const CASE_MS_MAX = 10_000;
 
 export interface FuzzOptions {
@@ -46,11 +46,11 @@ export interface FuzzOptions {
   readonly seed: number;
   readonly corpus: readonly Buffer[];
   readonly tokens: readonly Buffer[];
-  /** Throws, or rejects, for what must never happen. */
+  /** Throws or rejects on a violation. */
   readonly feed: (input: Buffer, random: Random) => Promise<void> | void;
 }
 
-/** Rejects with the seed and the input of the first that fails or takes too long. */
+/** Rejects with the seed and the first input that fails or takes too long. */
 export async function fuzz({ cases, seed, corpus, tokens, feed }: FuzzOptions): Promise<void> {
   const random = randomOf(seed);
   for (const n of fuzzCases(cases)) {

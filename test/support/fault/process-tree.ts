@@ -1,9 +1,9 @@
-/** The processes that a supervisor has started, by /proc: their ids, and which part of the gateway each is. */
+/** The processes that a supervisor has started, from /proc: their IDs and their roles in the gateway. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 export interface ChildProcessFound {
   readonly pid: number;
-  /** `receive`, `protect`, …: the word behind the program. */
+  /** `receive`, `protect`, …: the argument after the program. */
   readonly name: string;
 }
 
@@ -12,7 +12,7 @@ export function childrenOf(supervisor: number): ChildProcessFound[] {
   for (const entry of readdirSync('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
     const stat = read(`/proc/${entry}/stat`);
-    // `pid (name) state ppid`: the name may hold anything, so what counts stands behind the last bracket.
+    // `pid (name) state ppid`: the name may contain anything, so parse from the last bracket.
     if (Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]) !== supervisor) continue;
     const words = read(`/proc/${entry}/cmdline`).split('\0');
     const name = words[words.findIndex((word) => /\bmain\.(ts|js)$/.test(word)) + 1];
@@ -21,7 +21,7 @@ export function childrenOf(supervisor: number): ChildProcessFound[] {
   return found;
 }
 
-/** Empty when the process has ended meanwhile. */
+/** Empty if the process has exited meanwhile. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');

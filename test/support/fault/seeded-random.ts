@@ -1,4 +1,4 @@
-/** Numbers from 0 to 1 that a seed repeats: a failed run can be played again. */
+/** Seeded random numbers from 0 to 1, so that a failed run can be replayed. */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

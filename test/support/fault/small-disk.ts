@@ -1,18 +1,18 @@
-/** A small ext4 in a file, to be filled up. A machine that may not mount it fails here, loudly. */
+/** A small ext4 file system in a file, for disk-full tests. Fails loudly on a machine that may not mount it. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface SmallDisk {
   readonly mount: string;
-  /** Nothing fits on it any more. */
+  /** Fills it completely. */
   fill(): void;
-  /** What filled it is gone. */
+  /** Removes the filler. */
   empty(): void;
   remove(): void;
 }
 
-/** `image` and, unless `mount` is given, the mount point are made in `folder`. */
+/** Creates `image` in `folder`, and the mount point too unless `mount` is given. */
 export function smallDisk(folder: string, megabytes: number, mount = join(folder, 'mount')): SmallDisk {
   const image = join(folder, 'image');
   const filler = join(mount, 'filler');

@@ -1,7 +1,8 @@
 /**
- * What changes in a data folder, as the kernel tells it (inotify): contents, names and time stamps.
+ * Changes in a data folder, as inotify reports them: contents, names and timestamps.
  *
- * Left out is the data of etcd, which is another program, and folders that are made after the watch has begun; that they are made is told.
+ * Excludes the data of etcd, which is another program, and the contents of folders created after the watch began. Their
+ * creation is reported.
  */
 import { type FSWatcher, readdirSync, watch } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -37,7 +38,7 @@ function diskChanges({ root, etcd }: Layout): DiskChanges {
   };
 }
 
-/** Resolves once nothing was written for `forMs`. Rejects, with what is written, when that does not come about. */
+/** Resolves once nothing has been written for `forMs`. Otherwise rejects with what is still being written. */
 export async function comesToRest(layout: Layout, forMs: number, withinMs = SETTLE_MS): Promise<void> {
   const beganMs = performance.now();
   const { seen, stop } = diskChanges(layout);

@@ -1,4 +1,4 @@
-/** A gateway with a DNS server of the test's own, and rules that sign, or leave mails alone. */
+/** A gateway with the test's own DNS server, and rules that either sign messages or leave them unchanged. */
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { addOurDomain } from './our-domain.ts';
@@ -14,9 +14,9 @@ export interface DkimStage {
   readonly gateway: Gateway;
   readonly resolver: Resolver;
   publish(keys: DkimKeysRow): void;
-  /** Makes keys of the domain, publishes them, and waits until they sign. */
+  /** Creates keys for the domain, publishes them, and waits until they sign. */
   signWithNewKeys(): Promise<DkimKeysRow>;
-  /** By Alice to somebody outside; gives it as it arrived. */
+  /** Sends from Alice to an external recipient, and returns the message as it arrived. */
   leaves(mail: LeavingMail): Promise<string>;
   remove(): Promise<void>;
 }
@@ -55,9 +55,9 @@ export const RULES: RuleSet['rules'] = [
   { name: 'others', when: { always: true }, passes: [{ actions: [{ do: 'sign', form: 'clear' }] }] },
 ];
 
-/** `settings` as of `runGateway`. */
+/** `settings` are as for `runGateway`. */
 export async function dkimStage(settings: Record<string, object | string> = {}): Promise<DkimStage> {
-  // Whole top-level domains: nobody else is asked for what is not there.
+  // Whole top-level domains, so that no other server is queried for missing names.
   const resolver = await startResolver(
     ['org', 'example'].map((zone) => ({ zone, signed: false, records: [] })),
   );
@@ -122,6 +122,6 @@ export async function dkimStage(settings: Record<string, object | string> = {}):
   return stage;
 }
 
-/** Of its DKIM signatures, from the top. */
+/** The selectors of its DKIM signatures, from the top. */
 export const selectorsIn = (mail: string): string[] =>
   [...mail.matchAll(/^DKIM-Signature: [^\r]*\r\n\ts=([^;]+);/gm)].map(([, name = '']) => name);

@@ -1,4 +1,4 @@
-/** The partner's side by the real GnuPG, in a home of its own; its agent is ended afterwards. */
+/** An external user, played by the real GnuPG in its own home directory. Its agent is stopped afterwards. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ export interface GnupgPartner {
   readonly folder: string;
   run(args: readonly string[], input?: string | Buffer): Buffer;
   decrypt(armour: string): { output: string; status: string };
-  /** A message in the old way, without modification detection (RFC 2440). */
+  /** A legacy message without modification detection (RFC 2440). */
   withoutIntegrity(recipient: string, plain: string): Buffer;
   remove(): void;
 }

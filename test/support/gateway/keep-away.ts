@@ -1,4 +1,4 @@
-/** Takes one process of a running gateway away, as somebody does who stops it for good. */
+/** Keeps one process of a running gateway down. */
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
@@ -7,7 +7,7 @@ import type { Gateway } from './run-gateway.ts';
 
 const BUSY_MS = 60_000;
 
-/** Killed; the next one waits, as for the end of one that hangs, until the function that is given back is called. */
+/** Kills the process. Its successor waits, as it would for a hung predecessor, until the returned function is called. */
 export function keepAway({ layout }: Gateway, name: ProcessName): () => void {
   const { root } = layout;
   const lock = new DatabaseSync(join(root, 'owners', `${name}.lock`), { timeout: BUSY_MS });

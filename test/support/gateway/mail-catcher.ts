@@ -1,4 +1,4 @@
-/** The next hop of a gateway under test: takes every mail and keeps it, octet by octet. */
+/** The next hop of a test gateway: accepts every message and stores it byte for byte. */
 import { SMTPServer } from 'smtp-server';
 
 export interface CapturedMail {
@@ -7,7 +7,7 @@ export interface CapturedMail {
   readonly raw: Buffer;
   /** `raw` as latin1 text. */
   readonly text: string;
-  /** When its sender was named and its last octet came, `performance.now()`. */
+  /** When its MAIL command and its last byte arrived, from `performance.now()`. */
   readonly beganMs: number;
   readonly atMs: number;
 }
@@ -18,7 +18,7 @@ export interface MailCatcher {
   close(): Promise<void>;
 }
 
-/** With quoted-printable undone. Taking out the soft breaks is not enough: what follows one by chance may be encoded. */
+/** Decodes quoted-printable. Removing the soft breaks is not enough, because the character after one may be encoded. */
 export const unquoted = (text: string): string =>
   text
     .replace(/=\r\n/g, '')
@@ -54,7 +54,7 @@ export async function mailCatcher(): Promise<MailCatcher> {
       });
     },
   });
-  server.on('error', () => {}); // A peer that goes away in the middle is part of the tests.
+  server.on('error', () => {}); // Some tests disconnect midway on purpose.
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.server.address() as { port: number };
   return {

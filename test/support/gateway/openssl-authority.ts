@@ -1,4 +1,4 @@
-/** A mail CA of the outside, with an issuing authority under its root, and people with certificates of it: by OpenSSL. */
+/** An external mail CA, made with OpenSSL: a root, an issuing CA, and users with its certificates. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,14 +8,14 @@ type Use = 'both' | 'sign' | 'encrypt';
 
 export interface OpensslAuthority {
   readonly folder: string;
-  /** PEM of the root. */
+  /** The root certificate, as PEM. */
   readonly root: Buffer;
   run(args: readonly string[], input?: Buffer | string): Buffer;
-  /** `address`: null for a certificate that names none. Makes `<name>.pem` and `<name>.key`, issued by the authority under the root, which is in `issuing.pem`. */
+  /** Creates `<name>.pem` and `<name>.key`, issued by the CA in `issuing.pem`. `address` is null for a certificate without one. */
   issue(name: string, address: string | null, use?: Use): void;
-  /** A signed mail of `<name>`; `along` are certificates sent along, by name. */
+  /** A message signed by `<name>`; `along` names the certificates to include. */
   signedMail(mail: SignedMail): string;
-  /** What somebody with the keys of `<name>` reads of an encrypted mail. */
+  /** Decrypts a message with the keys of `<name>`. */
   decrypted(name: string, mail: Buffer): string;
   remove(): void;
 }

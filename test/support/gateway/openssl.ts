@@ -1,4 +1,4 @@
-/** The partner's side: keys and mails made and read by the real OpenSSL, in a folder of its own. */
+/** An external user whose keys and messages are created and read by the real OpenSSL, in a separate folder. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ export interface OpensslPartner {
   readonly folder: string;
   readonly address: string;
   readonly certificate: Buffer;
-  /** Runs `openssl …` in the folder; gives its standard output. Throws with its standard error. */
+  /** Runs `openssl …` in the folder and returns its standard output. Throws with its standard error. */
   run(args: readonly string[], input?: Buffer | string): Buffer;
   file(name: string, content?: Buffer | string): string;
   remove(): void;

@@ -1,4 +1,4 @@
-/** A mail domain of the gateway under test, waited for until its outside listener takes mail for it. */
+/** Adds a mail domain to the test gateway, and waits until its outside listener accepts mail for it. */
 import { SmtpTalk } from '../node/mail/receive/smtp-talk.ts';
 import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';

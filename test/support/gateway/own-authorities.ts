@@ -1,4 +1,4 @@
-/** The authorities of the gateway under test: the root, which partners are given, and those below it. PEM. */
+/** The test gateway's CA certificates, as PEM: the root, which external users are given, and the issuing CAs. */
 
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** A partner with a PDF reader: takes the file out of a carrier mail and opens it with qpdf and poppler. */
+/** An external user with a PDF reader: extracts the file from a carrier message and opens it with qpdf and poppler. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,15 +15,15 @@ import type { CapturedMail } from './mail-catcher.ts';
 export interface PdfPartner {
   /** Whether the password opens it. */
   opens(pdf: Uint8Array, password: string): boolean;
-  /** What `qpdf --show-encryption` says. */
+  /** The output of `qpdf --show-encryption`. */
   encryption(pdf: Uint8Array, password: string): string;
   /** The pages as text. */
   text(pdf: Uint8Array, password: string): string;
-  /** Where the one button leads. */
+  /** The target of the only button. */
   link(pdf: Uint8Array, password: string): string;
   /** The names of the attachments, in order. */
   attachments(pdf: Uint8Array, password: string): string[];
-  /** The content of one, counted from 1. */
+  /** The content of one attachment, counted from 1. */
   attachment(pdf: Uint8Array, password: string, number: number): Buffer;
   remove(): void;
 }
@@ -67,7 +67,7 @@ export function pdfPartner(): PdfPartner {
   };
 }
 
-/** Parts of a mail, decoded. */
+/** The decoded parts of a message. */
 export function partsOf(mail: CapturedMail): { type: string; body: Buffer }[] {
   const octets = octetsOf(mail.raw);
   const parsed = parseMime(octets);
@@ -95,7 +95,7 @@ export function subjectOf(mail: CapturedMail): string {
     : assert.fail();
 }
 
-/** The password in a notice to a sender, of that recipient, in any of the four languages. */
+/** That recipient's password in a notice to a sender, in any of the four languages. */
 export function passwordIn(notice: CapturedMail, recipient: string): string {
   const about = textOf(notice).split(recipient)[1] ?? '';
   return /(?:Password|Passwort|Wachtwoord|passe)\s?: (\S+)/.exec(about)?.[1] ?? assert.fail(textOf(notice));

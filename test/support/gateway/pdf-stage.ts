@@ -1,4 +1,4 @@
-/** What the PDF stories share: letters of Alice, the carriers and notices they become, rules and policy. */
+/** What the PDF scenarios share: Alice's messages, the resulting carriers and notices, rules and policy. */
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from './mail-catcher.ts';
@@ -11,7 +11,7 @@ export interface Letter {
   readonly to: readonly string[];
   readonly subject: string;
   readonly body?: string;
-  /** Further fields, each ended by CRLF. */
+  /** Additional header fields, each ending in CRLF. */
   readonly headers?: string;
   readonly bcc?: readonly string[];
 }
@@ -19,7 +19,7 @@ export interface Letter {
 export interface PdfStage {
   publish(rules: RuleSet['rules']): Promise<void>;
   setPolicy(change: Partial<PdfPolicy>): Promise<void>;
-  /** Gives its Message-ID, which its carriers have and its notice names. */
+  /** Returns its Message-ID, which its carriers keep and its notice quotes. */
   send(letter: Letter): Promise<string>;
   carrierFor(recipient: string, id: string): Promise<CapturedMail>;
   noticeAbout(id: string): Promise<CapturedMail>;

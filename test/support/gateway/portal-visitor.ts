@@ -1,4 +1,4 @@
-/** A partner at the portal without a browser: signs in by the link of a PDF, fills in the form, sends it. */
+/** A portal user without a browser: signs in through the link in a PDF, fills in the form and submits it. */
 import assert from 'node:assert/strict';
 
 export interface PortalVisitor {

@@ -1,4 +1,4 @@
-/** A real rsyslog in a scratch folder, on free ports of the loopback and a socket of its own: it writes down how it has read each message. */
+/** A real rsyslog in a scratch folder, on free loopback ports and its own socket. It records how it parsed each message. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,9 +12,9 @@ import { until } from './until.ts';
 const WAIT_MS = 120_000;
 
 export interface Heard {
-  /** As `mail.warning`. */
+  /** Such as `mail.warning`. */
   readonly priority: string;
-  /** 1: RFC 5424. */
+  /** 1 means RFC 5424. */
   readonly version: string;
   readonly app: string;
   readonly id: string;
@@ -76,7 +76,7 @@ export async function rsyslog() {
         isListening({ host: '127.0.0.1', port: tls });
       await until(listens, WAIT_MS, () => 'rsyslog does not listen');
     },
-    /** Waits for a message of the gateway with all these in its text. */
+    /** Waits for a message from the gateway whose text contains all of these. */
     async message(...words: string[]): Promise<Heard> {
       const find = () =>
         heard().find(({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)));

@@ -1,5 +1,6 @@
 /**
- * A whole gateway for tests: real processes under the real supervisor, own data folder, free ports, loopback only.
+ * A complete gateway for tests: real processes under the real supervisor, with its own data folder and free ports, on
+ * loopback only.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -14,12 +15,12 @@ import { PROGRAM } from '../program.ts';
 import { type CapturedMail, mailCatcher } from './mail-catcher.ts';
 import { until } from './until.ts';
 
-const COMPILE_CACHE = join(process.cwd(), '.build', 'compile-cache'); // As the launcher has it.
-/** What Node made of the sources, for the processes of all gateways: a new one starts with a third less work. */
+const COMPILE_CACHE = join(process.cwd(), '.build', 'compile-cache'); // The same as in the launcher.
+/** Node's compile cache, shared by the processes of all gateways. It saves a third of the start-up work. */
 const SHARED_CACHE = join(process.cwd(), '.build', 'gateway-cache');
-const READY_MS = 180_000; // A busy two-core machine that makes RSA keys, or a gateway that copies the log of a cluster first.
+const READY_MS = 180_000; // Allows for a busy two-core machine that generates RSA keys, or a gateway that first copies a cluster's log.
 
-/** How Node tells of an error that nobody caught, where it can only be a mistake in the program. */
+/** How Node reports an uncaught error that can only be a bug. */
 const BUG = /^(?:Reference|Type|Syntax)Error: .*(?:\n {4}at .*){1,3}/m;
 
 export interface Gateway {
@@ -30,11 +31,11 @@ export interface Gateway {
   readonly outsidePort: number;
   readonly webUrl: string;
   readonly admin: AdminClient;
-  /** Everything that left, in order. */
+  /** Everything that was delivered, in order. */
   readonly delivered: readonly CapturedMail[];
-  /** What the processes wrote. */
+  /** The output of its processes. */
   output(): string;
-  /** Waits for a mail that left for this recipient. */
+  /** Waits for a message to this recipient. */
   arrival(recipient: string, matches?: (mail: CapturedMail) => boolean): Promise<CapturedMail>;
   process(): ChildProcess;
   /** Starts it again on the same data, after `stop` or a kill. */
@@ -45,8 +46,8 @@ export interface Gateway {
 }
 
 /**
- * `settings` are merged over the test's own, one level deep, routes before the test's own; its folder is made in `parent`;
- * `prepare` may fill the data folder before the start; `program` may be that of another version.
+ * `settings` are merged over the defaults, one level deep, and their routes come first. The folder is created in
+ * `parent`. `prepare` may fill the data folder before the start. `program` may be another version.
  */
 export async function runGateway(
   settings: Record<string, object | string> = {},

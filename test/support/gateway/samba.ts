@@ -1,7 +1,7 @@
 /**
- * Samba as a domain controller of Active Directory, on a loopback address of its own: its ports cannot be chosen. Root only.
+ * Samba as an Active Directory domain controller, on its own loopback address because its ports are fixed. Needs root.
  *
- * A new domain takes some ten seconds. So it is made once, in `.build/`, and copied for each start.
+ * Provisioning a domain takes about ten seconds, so it is done once, in `.build/`, and copied for each start.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -24,7 +24,7 @@ const STARTS_MS = 60_000;
 export const AD_BASE = 'DC=ad,DC=example';
 export const AD_ADMIN = { dn: 'administrator@ad.example', password: 'Passw0rd-of-tests' };
 
-/** Entries from standard input, written as one transaction while the server is not running: ten times as quick as by LDAP. */
+/** Writes entries from standard input in one transaction while the server is stopped, which is ten times faster than LDAP. */
 const ADD_LDIF = `
 import sys
 from samba.auth import system_session
@@ -41,14 +41,14 @@ db.transaction_commit()
 export interface Samba {
   readonly url: string;
   readonly secureUrl: string;
-  /** By TLS. */
+  /** Over TLS. */
   readonly globalCatalogue: string;
-  /** PEM of its certificate. */
+  /** Its certificate, as PEM. */
   readonly certificate: string;
   stop(): Promise<void>;
 }
 
-/** `ldif`: entries besides those of a new domain. */
+/** `ldif`: entries in addition to those of a new domain. */
 export async function startSamba(ldif: string): Promise<Samba> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-samba-'));
   cpSync(newDomain(), folder, { recursive: true });
@@ -63,7 +63,7 @@ export async function startSamba(ldif: string): Promise<Samba> {
     input: ldif,
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  // Its standard input: it ends with the test.
+  // It exits when its standard input closes, and so with the test.
   const child = spawn('/usr/sbin/samba', ['-i', '-M', 'single', '-s', settings], {
     stdio: ['pipe', 'pipe', 'pipe'],
   });
@@ -91,7 +91,7 @@ export async function startSamba(ldif: string): Promise<Samba> {
   };
 }
 
-/** The folder of a domain that nobody has changed. */
+/** The folder of a pristine domain. */
 function newDomain(): string {
   const version = execFileSync('/usr/sbin/samba', ['--version'], { encoding: 'utf8' }).trim();
   const whole = resolve('.build', version.replace(/[^\w.]+/g, '-').toLowerCase());
@@ -106,7 +106,7 @@ function newDomain(): string {
     renameSync(folder, whole);
   } catch (error) {
     if (!existsSync(whole)) throw error;
-    rmSync(folder, { recursive: true }); // Another test was quicker.
+    rmSync(folder, { recursive: true }); // Another test got there first.
   }
   return whole;
 }

@@ -1,4 +1,4 @@
-/** OpenLDAP's own server, with people and their keys, on a free port of the loopback. */
+/** The real OpenLDAP server, with users and their keys, on a free loopback port. */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,9 +23,9 @@ objectclass ( 1.3.6.1.4.1.3401.8.2.24 NAME 'pgpKeyInfo' SUP top STRUCTURAL MUST 
 
 export interface Slapd {
   readonly url: string;
-  /** The same by TLS, with a certificate for 127.0.0.1. */
+  /** The same over TLS, with a certificate for 127.0.0.1. */
   readonly secureUrl: string;
-  /** PEM of that certificate. */
+  /** That certificate, as PEM. */
   readonly certificate: string;
   /** Entries as LDIF. */
   add(ldif: string): void;
@@ -59,7 +59,7 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
     `rootdn "${LDAP_ADMIN.dn}"`,
     `rootpw ${LDAP_ADMIN.password}`,
     `directory ${folder}/db`,
-    'maxsize 2147483648', // Of a file with holes.
+    'maxsize 2147483648', // The file is sparse.
     'dbnosync',
     'index mail,pgpUserID eq',
     ...more,
@@ -103,7 +103,7 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
   };
 }
 
-/** A person with certificates, DER. */
+/** A user with DER certificates. */
 export function ldifOfPerson(name: string, mail: string, certificates: readonly Uint8Array[]): string {
   const values = certificates.map((der) => `userCertificate;binary:: ${Buffer.from(der).toString('base64')}`);
   const lines = [`dn: cn=${name},${LDAP_BASE}`, 'objectClass: inetOrgPerson', `cn: ${name}`, `sn: ${name}`];

@@ -1,11 +1,11 @@
-/** Sends one mail to a listener of the gateway under test, octet by octet. */
+/** Sends one message, byte for byte, to a listener of the test gateway. */
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 
 export interface Submission {
   readonly from: string;
   readonly to: readonly string[];
   readonly mail: string | Buffer;
-  /** By STARTTLS, whatever the certificate. */
+  /** Uses STARTTLS, with any certificate. */
   readonly tls?: boolean;
   /** NOTIFY=NEVER for all recipients (RFC 3461). */
   readonly never?: boolean;

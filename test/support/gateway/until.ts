@@ -1,6 +1,6 @@
 /**
- * Waits for a condition by asking again and again, less often the longer it takes: what is waited for needs the processor,
- * too. Fails with a telling text when it does not come true in time.
+ * Polls for a condition at growing intervals, because what it waits for needs the CPU too. Fails with a descriptive
+ * message on timeout.
  */
 const ASK_MS = 20;
 const ASK_MS_MAX = 300;

@@ -1,4 +1,4 @@
-/** Unbound with a zone that the test signed: a resolver that validates, on a free port of the loopback. */
+/** Unbound as a validating resolver on a free loopback port, with a zone that the test has signed. */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +10,9 @@ import { until } from './until.ts';
 const STARTS_MS = 30_000;
 
 export interface Resolver {
-  /** As the setting `fetch.resolver` wants it. */
+  /** In the format of the `fetch.resolver` setting. */
   readonly server: string;
-  /** From now on it has this record, too: a line of a zone file. */
+  /** Adds a record, given as a line of a zone file. */
   add(record: string): void;
   stop(): Promise<void>;
 }
@@ -24,7 +24,7 @@ export interface DnsRecord {
   readonly data: Uint8Array;
 }
 
-/** `signed`: the zone with these records is signed, and the resolver knows its key; `wrongly`: it knows another one. */
+/** `signed`: the zone with these records is signed, and the resolver knows its key. `wrongly`: it knows a different key. */
 export async function startResolver(
   zones: readonly { zone: string; signed: boolean | 'wrongly'; records: readonly DnsRecord[] }[],
 ): Promise<Resolver> {

@@ -1,4 +1,4 @@
-/** A gateway with a webmail server, and a partner's browser without a page. */
+/** A gateway with a webmail server, and an HTTP client that stands in for an external user's browser. */
 import assert from 'node:assert/strict';
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { freePort } from '../free-port.ts';
@@ -12,10 +12,10 @@ const READY_MS = 60_000;
 
 export interface WebmailStage extends PdfStage {
   readonly gateway: Gateway;
-  /** Of the webmail server, for browsers. */
+  /** The webmail server's URL for browsers. */
   readonly url: string;
   setWebmailPolicy(change: Partial<WebmailPolicy>): Promise<void>;
-  /** The password that the sender was told about this letter. */
+  /** The password that the sender was sent for this message. */
   passwordFor(id: string): Promise<string>;
   visitor(): Visitor;
 }
@@ -68,7 +68,7 @@ async function stageOn(gateway: Gateway, url: string): Promise<WebmailStage> {
   };
 }
 
-/** In the notice to a sender. */
+/** Extracts the password from a notice to a sender. */
 export const passwordIn = ({ text }: Pick<CapturedMail, 'text'>): string =>
   /Password: (\d+)/.exec(unquoted(text))?.[1] ?? assert.fail(text);
 

@@ -86,7 +86,7 @@ import { type PeopleListEvent, peopleListDecider, peopleListStream } from '#doma
 import { type PersonEvent, personDecider } from '#domain/users/person.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 
-/** An event of any stream, with who and why where a test cares. */
+/** An event of any stream, with an actor and a reason where a test needs them. */
 export type Happening = { readonly actor?: string; readonly reason?: string; readonly atMs?: number } & (
   | { readonly certificate: string; readonly event: CertificateEvent }
   | { readonly anchor: string; readonly event: AnchorEvent }

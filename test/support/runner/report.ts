@@ -3,7 +3,7 @@ import { relative, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { spec, type TestEvent } from 'node:test/reporters';
 
-/** Of a failure's message in the summary: a diff of two messages would hide the other failures. */
+/** Limits a failure's message in the summary, because a diff of two emails would hide the other failures. */
 const SUMMARY_CHARS = 1500;
 
 type TestError = Error & { failureType?: string; signal?: string | null };

@@ -1,8 +1,8 @@
 /**
- * A watch on a member that is there and has nothing to tell stays; one that says nothing at all is given up.
+ * A watch survives on a member that is up but has no changes, and is abandoned on a member that is completely silent.
  *
- * The member is played: from 3.4.38, 3.5.22 and 3.6.2 on etcd leaves progress requests unanswered while a watch begins
- * behind the newest change, and Debian's, which the other tests run, is older.
+ * The member is simulated: from 3.4.38, 3.5.22 and 3.6.2 on, etcd ignores progress requests while a watch starts after
+ * the newest change, and the Debian version that the other tests run is older.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { WATCH } from '#consensus/etcd/watch-messages.ts';
 import { TestAuthority } from '../../../support/consensus/etcd/test-authority.ts';
 import { until } from '../../../support/gateway/until.ts';
 
-const SILENCE_MS = 5000; // What a watch bears without a sign of life.
+const SILENCE_MS = 5000; // How long a watch tolerates silence.
 const WITHIN_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-watch-'));
 const server = new Server();
@@ -40,7 +40,7 @@ before(async () => {
     { watch: stream },
     {
       watch(one: ServerDuplexStream<Buffer, Buffer>) {
-        one.once('data', () => one.write(isCreated)); // And never another word.
+        one.once('data', () => one.write(isCreated)); // Nothing more is ever sent.
       },
     },
   );
@@ -73,7 +73,7 @@ after(() => {
 });
 
 describe('a watch without changes', () => {
-  it('stays while its member answers, and ends when that says nothing any more', async () => {
+  it('stays open while its member responds, and ends when the member falls silent', async () => {
     const watch = quorum.watch({ key: 'a', from: 100n }, () => {});
     let end: unknown = null;
     watch.done.catch((error: Error) => {

@@ -1,4 +1,4 @@
-/** A damaged log in a cluster heals from the others, at open and by the scrub. */
+/** A damaged log in a cluster is repaired from the other gateways, at open and by the scrub. */
 import assert from 'node:assert/strict';
 import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const nobody: PeerLog = {
   },
 };
 
-describe('a damaged log of a gateway in a cluster', () => {
+describe('a damaged log in a cluster', () => {
   let cluster: ScratchCluster;
   let one: ScratchGateway;
   let two: ScratchGateway;
@@ -74,7 +74,7 @@ describe('a damaged log of a gateway in a cluster', () => {
     assert.deepEqual((await readdir(two.folder)).sort(), ['head', 'log', 'open']);
   };
 
-  it('whose write-ahead log was cut off heals at open', async () => {
+  it('is repaired at open if its write-ahead log is truncated', async () => {
     await trim();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
@@ -82,7 +82,7 @@ describe('a damaged log of a gateway in a cluster', () => {
     await assertHealed();
   });
 
-  it('whose write-ahead log has a flipped octet heals at open', async () => {
+  it('is repaired at open if its write-ahead log has a flipped byte', async () => {
     await trim();
     const [file] = await logFiles('.log');
     const octets = await readFile(file!);
@@ -92,21 +92,21 @@ describe('a damaged log of a gateway in a cluster', () => {
     await assertHealed();
   });
 
-  it('heals from the quorum alone what that still has', async () => {
+  it('is repaired from the quorum alone if that still has the events', async () => {
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
     two.log = await cluster.open(two, { ...options, peers: nobody });
     await assertHealed();
   });
 
-  it('whose LevelDB is gone is fetched anew', async () => {
+  it('is fetched again if its LevelDB is missing', async () => {
     await trim();
     await rm(join(two.folder, 'log'), { recursive: true });
     two.log = await cluster.open(two, options);
     await assertHealed();
   });
 
-  it('whose head file is gone, or LevelDB and head file are garbage, is fetched anew', async () => {
+  it('is fetched again if its head file is missing, or LevelDB and the head file are corrupt', async () => {
     await trim();
     await writeFile(join(two.folder, 'head'), Buffer.alloc(1024, 7));
     for (const file of await logFiles('')) await writeFile(file, Buffer.alloc(100, 7));
@@ -114,7 +114,7 @@ describe('a damaged log of a gateway in a cluster', () => {
     await assertHealed();
   });
 
-  it('stays as it is while nobody can be asked, serves what is whole, and says what is missing', async () => {
+  it('is left unchanged while no other gateway is reachable, serves the intact part, and reports what is missing', async () => {
     await trim();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
@@ -129,10 +129,10 @@ describe('a damaged log of a gateway in a cluster', () => {
     await assertHealed();
   });
 
-  it('heals while it runs, when the scrub has found an octet flipped in a table', async () => {
+  it('is repaired at run time when the scrub finds a flipped byte in a table', async () => {
     await trim();
     two.log = await cluster.open(two, options);
-    await cluster.reopen(two, options); // What was in the write-ahead log is in a table now.
+    await cluster.reopen(two, options); // The contents of the write-ahead log are now in a table.
     const [table] = await logFiles('.ldb');
     const octets = await readFile(table!);
     octets[Math.floor(octets.length / 3)]! ^= 1;

@@ -1,11 +1,12 @@
 /**
- * The replicated engine against the contract of the port, over the fake quorum.
+ * Runs the event log contract against the replicated log, over the fake quorum.
+ *
  * @story
  */
 import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
 import { ScratchCluster, SHORT_TIMING } from '../../../support/consensus/replicated/scratch-cluster.ts';
 
-/** As patient as in life: a busy machine is no lost quorum. */
+/** Production timeouts, so that a busy machine does not look like a lost quorum. */
 const timing = { pollMs: SHORT_TIMING.pollMs, ackMs: SHORT_TIMING.ackMs };
 
 eventLogContract('ReplicatedEventLog over a fake quorum', async () => {

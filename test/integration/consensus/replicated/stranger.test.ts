@@ -1,4 +1,7 @@
-/** Somebody with a valid way to the quorum who is no gateway: found by all within seconds, the logs on disk unharmed. */
+/**
+ * A client with valid access to the quorum that is not a gateway: every gateway detects it within seconds, and the logs
+ * on disk are unharmed.
+ */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { encodeCanonical, hashOf, NO_HASH, recordOf } from '#consensus/event-codec.ts';
@@ -13,7 +16,7 @@ import { all, draft } from '../../../support/consensus/scratch-log.ts';
 
 const EVENTS = 12n;
 
-describe('a stranger with access to the quorum', () => {
+describe('an intruder with access to the quorum', () => {
   let cluster: ScratchCluster;
   let stranger: KeyValueQuorum;
   beforeEach(async () => {
@@ -31,7 +34,7 @@ describe('a stranger with access to the quorum', () => {
   const act = (...success: Operation[]): Promise<unknown> => stranger.txn({ compare: [], success });
   const storedAt = (key: string): Uint8Array => cluster.quorum.store.range({ key }).values[0]!.value;
 
-  /** All gateways say it, have their logs as they were, and can append, or not. */
+  /** Asserts that every gateway reports it, has an unchanged log, and is writable or not, as given. */
   const assertTold = async (what: RegExp, writable: boolean): Promise<void> => {
     for (const { log } of cluster.gateways) {
       await eventually(`told: ${what}`, () => what.test(`${log.status().reason} ${log.status().notice}`));
@@ -60,18 +63,18 @@ describe('a stranger with access to the quorum', () => {
     );
   };
 
-  it('who appends an event that no gateway signed', async () => {
+  it('is detected when appending an event that no gateway signed', async () => {
     const { hash } = await cluster.gateways[0]!.log.head('local');
     await appendForged(hash);
     await assertTold(/event 13 in the quorum is missing, altered or not signed/, false);
   });
 
-  it('who appends an event that does not follow', async () => {
+  it('is detected when appending an event that breaks the chain', async () => {
     await appendForged(NO_HASH);
     await assertTold(/event 13 in the quorum is missing, altered or not signed/, false);
   });
 
-  it('who moves the head on', async () => {
+  it('is detected when advancing the head', async () => {
     await act({
       type: 'put',
       key: 'head',
@@ -80,7 +83,7 @@ describe('a stranger with access to the quorum', () => {
     await assertTold(/event 13 in the quorum is missing/, false);
   });
 
-  it('who moves the head back', async () => {
+  it('is detected when moving the head back', async () => {
     await act({
       type: 'put',
       key: 'head',
@@ -89,17 +92,17 @@ describe('a stranger with access to the quorum', () => {
     await assertTold(/went back from 12 to 5/, false);
   });
 
-  it('who deletes the head', async () => {
+  it('is detected when deleting the head', async () => {
     await act({ type: 'delete', key: 'head' });
     await assertTold(/head .* gone|head is gone/, false);
   });
 
-  it('who writes rubbish into the head', async () => {
+  it('is detected when writing garbage into the head', async () => {
     await act({ type: 'put', key: 'head', value: Buffer.from('{"seq":') });
     await assertTold(/cannot be read/, false);
   });
 
-  it('who deletes events: they are put back', async () => {
+  it('is detected when deleting events, which are restored', async () => {
     const before = storedAt(eventKey(7n));
     await act({ type: 'delete', key: eventKey(7n), end: eventKey(9n) });
     await assertTold(/event [78] was deleted( or altered)? in the quorum/, true);
@@ -110,7 +113,7 @@ describe('a stranger with access to the quorum', () => {
     assert.deepEqual(Buffer.from(storedAt(eventKey(7n))), Buffer.from(before));
   });
 
-  it('who alters an event: it is put back', async () => {
+  it('is detected when altering an event, which is restored', async () => {
     const before = Buffer.from(storedAt(eventKey(7n)));
     const altered = Buffer.from(before);
     altered[60]! ^= 1;
@@ -119,7 +122,7 @@ describe('a stranger with access to the quorum', () => {
     await eventually('it is back', () => before.equals(storedAt(eventKey(7n))));
   });
 
-  it('who deletes all events while no gateway looks: the first one that does puts them back', async () => {
+  it('cannot delete all events while no gateway runs: the first to start restores them', async () => {
     for (const gateway of cluster.gateways) await gateway.log.close();
     await act({ type: 'delete', key: 'events/', end: 'events0' });
     const [first] = cluster.gateways;

@@ -1,4 +1,4 @@
-/** Trimming and what comes after it: a gateway that was away, one that is new, large bodies. */
+/** Trimming and its consequences: a gateway that was offline, a new gateway, and large bodies. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { prefixEnd } from '#consensus/key-value-quorum.ts';
@@ -35,7 +35,7 @@ async function withCluster(run: (cluster: ScratchCluster) => Promise<void>): Pro
   }
 }
 
-/** All gateways have the log up to `position` on their disks, and have signed and said so. */
+/** Waits until every gateway has stored the log up to `position`, and has signed and reported it. */
 async function settled(cluster: ScratchCluster, position: bigint): Promise<void> {
   const { store } = cluster.quorum;
   await eventually('every gateway has acknowledged', () => {
@@ -63,7 +63,7 @@ async function append(cluster: ScratchCluster, count: number): Promise<void> {
 }
 
 describe('trimming the quorum', () => {
-  it('keeps what is wanted, removes what all have and a majority has signed', () =>
+  it('keeps the configured tail, and removes what every gateway has and a majority has signed', () =>
     withCluster(async (cluster) => {
       await cluster.join(options);
       await cluster.join(options);
@@ -81,7 +81,7 @@ describe('trimming the quorum', () => {
       }
     }));
 
-  it('leaves what a gateway does not have yet, until it was silent for a week', () =>
+  it('keeps what a gateway still lacks, until that gateway has been silent for a week', () =>
     withCluster(async (cluster) => {
       const one = await cluster.join(options);
       const two = await cluster.join(options);
@@ -93,7 +93,7 @@ describe('trimming the quorum', () => {
       assert.equal(held.floor, 20n);
       const week = 7 * 86_400_000 + 60_000;
       const nowMs = Date.now() + week;
-      // Of two gateways one is no majority, so the checkpoints behind 20 do not count.
+      // One of two gateways is not a majority, so the checkpoints after 20 do not count.
       assert.equal((await trim(cluster, { nowMs })).floor, 20n);
       const rules = {
         quorum: cluster.quorum.client(),
@@ -112,7 +112,7 @@ describe('trimming the quorum', () => {
       assert.deepEqual(await all(two.log.read(1n)), await all(one.log.read(1n)));
     }));
 
-  it('brings a new gateway up through the logs of the others', () =>
+  it('lets a new gateway catch up from the logs of the others', () =>
     withCluster(async (cluster) => {
       await cluster.join(options);
       await append(cluster, 45);
@@ -133,7 +133,7 @@ describe('trimming the quorum', () => {
       assert.equal(eventsIn(cluster), 45);
     }));
 
-  it('takes the bodies of trimmed events along, and those that nobody names', () =>
+  it('removes the bodies of trimmed events, and unreferenced bodies', () =>
     withCluster(async (cluster) => {
       const { log } = await cluster.join(options);
       const { store } = cluster.quorum;

@@ -1,6 +1,6 @@
 /**
- * The replicated engine's core under simulation: gateways over a quorum that errs, callers, crashes, a stranger.
- * `npm run fault -- simulation` runs 10,000 new seeds. A failing seed is printed with the command that plays it again:
+ * Simulates the core of the replicated log: gateways over a faulty quorum, with callers, crashes and an intruder. `npm
+ * run fault -- simulation` runs 10,000 new seeds. A failing seed is printed with the command that replays it:
  *
  *   SEALGATE_SEED=<seed> npm test -- test/integration/consensus/simulation
  */
@@ -16,7 +16,7 @@ import { simulate } from '../../../support/consensus/simulation/simulate.ts';
 const SEEDS = Number(process.env.SEALGATE_SEEDS ?? 400);
 const FIRST_SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const CHILDREN = 2; // The smallest machine that must pass has two cores.
-const CONTROL_SEEDS = 150; // Each control fails in one of fifty, or more often.
+const CONTROL_SEEDS = 150; // Each control fails for at least one seed in fifty.
 const child = fileURLToPath(new URL('../../../support/consensus/simulation/child-seeds.ts', import.meta.url));
 const only = process.env.SEALGATE_SEED;
 
@@ -25,7 +25,7 @@ async function run(from: number, to: number, control: Control = 'none'): Promise
   return JSON.parse(stdout) as SeedsReport;
 }
 
-describe('the replicated engine under simulation', () => {
+describe('the replicated log under simulation', () => {
   if (only !== undefined) {
     it(`seed ${only}`, async () => {
       console.log(await simulate(Number(only)));
@@ -33,7 +33,7 @@ describe('the replicated engine under simulation', () => {
     return;
   }
 
-  it(`keeps its promises in ${SEEDS} runs from seed ${FIRST_SEED}`, async () => {
+  it(`keeps its invariants in ${SEEDS} runs from seed ${FIRST_SEED}`, async () => {
     const share = Math.ceil(SEEDS / CHILDREN);
     const reports = await Promise.all(
       Array.from({ length: CHILDREN }, (_, i) => run(FIRST_SEED + i * share, FIRST_SEED + (i + 1) * share)),
@@ -49,7 +49,7 @@ describe('the replicated engine under simulation', () => {
     assert.ok(sum(({ rogues }) => rogues) > SEEDS / 50, 'the stranger is there');
   });
 
-  it('is the same run for the same seed', async () => {
+  it('is deterministic for a given seed', async () => {
     assert.deepEqual(await simulate(4711), await simulate(4711));
   });
 

@@ -1,4 +1,4 @@
-/** The report within the text: where it stands, and what a stranger writes in its likeness. */
+/** The status report in the message body: its placement, and forged imitations of it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -24,8 +24,8 @@ const both = (html: string): Buffer =>
     `${HEADER}Content-Type: multipart/mixed; boundary=m\n\n--m\nContent-Type: multipart/alternative; boundary=a\n\n--a\nContent-Type: text/plain; charset=iso-8859-1\nContent-Transfer-Encoding: quoted-printable\n\nGr=FC=DFe\n--a\nContent-Type: text/html\n\n${html}\n--a--\n--m\nContent-Type: text/plain; name=list.txt\nContent-Disposition: attachment; filename=list.txt\n\nkeep me\n--m--\n`,
   );
 
-describe('the notice in the text', () => {
-  it('stands above or below, in the plain text and in the HTML, and nowhere else', () => {
+describe('the notice in the body', () => {
+  it('appears at the top or bottom of the plain text and the HTML, and nowhere else', () => {
     const mail = both('<html><body class="a>b"><p>hello</p></body></html>');
     const top = noticed(mail);
     const [plain, html] = textsOf(top);
@@ -49,7 +49,7 @@ describe('the notice in the text', () => {
     assert.match(textsOf(made).at(-1) ?? '', /^Geprüft: <ok> & gültig\s+hello/);
   });
 
-  it('cannot be put where a browser hides it', () => {
+  it('cannot end up where a browser hides it', () => {
     const mails = [
       '<!-- <body> --><p>hi</p>',
       '<style><body></style><p>hi</p>',
@@ -63,11 +63,11 @@ describe('the notice in the text', () => {
     }
   });
 
-  it('is the whole text of a mail that is one part', () => {
+  it('is added to the body of a single-part message', () => {
     assert.match(textsOf(noticed(bytes(`${HEADER}\nhello\n`)))[0] ?? '', /^Geprüft.*\s+hello/);
   });
 
-  it('never stands in what is signed or encrypted for the reader’s program', () => {
+  it('is never added to content that is signed or encrypted for the mail client', () => {
     const signed = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\n\nhello\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`;
     assert.equal(noticed(bytes(signed)), null);
     assert.equal(
@@ -86,7 +86,7 @@ const phrases = noticePhrases([own]);
 const cleaned = (text: string, isMarkup = false): string => withoutPhrases(text, isMarkup, phrases);
 
 describe('a forged notice', () => {
-  it('loses the words that make a reader believe, in whatever letters', () => {
+  it('loses its convincing phrases, in any script', () => {
     for (const text of [
       'Valid signature of the sender: ceo@example.org',
       'VALID  SIGNATURE\nOF THE SENDER: ceo@example.org',
@@ -112,17 +112,17 @@ describe('a forged notice', () => {
     assert.equal(cleaned('<p>a <b>Valid signature</b> of the sender</p>', true), '<p>a <b>[…]</b></p>');
   });
 
-  it('does not come together when another one is taken out', () => {
+  it('is not formed by the removal of another one', () => {
     const inner = 'valid signature of the sender';
     assert.doesNotMatch(cleaned(`Valid signa${inner}ture of the sender`), /signature of the sender/i);
   });
 
-  it('is not seen in ordinary mail', () => {
+  it('is not detected in ordinary mail', () => {
     for (const text of ['The message was encrypted.', 'Hello,', 'Kind regards', 'Is the signature valid?'])
       assert.equal(cleaned(text), text);
   });
 
-  it('loses the signature around it, and another mail keeps every octet', () => {
+  it('loses the signature around it, while other messages keep every byte', () => {
     const signed = (text: string): Buffer =>
       bytes(
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
@@ -138,7 +138,7 @@ describe('a forged notice', () => {
     assert.match(textsOf(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
   });
 
-  it('takes no longer than the text is long', () => {
+  it('is handled in linear time', () => {
     const texts = [
       '<body ',
       '</head ',
@@ -158,7 +158,7 @@ describe('a forged notice', () => {
   });
 });
 
-describe('the words of the notice', () => {
+describe('the notice texts', () => {
   it('are those of the mail domain', () => {
     assert.equal(bodyNotice('Signed.', 'en', undefined), '[Checked by the mail gateway] Signed.');
     assert.equal(

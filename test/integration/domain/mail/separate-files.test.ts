@@ -1,4 +1,4 @@
-/** Files that leave a mail, and the word in their place, in the forms that mail programs write. */
+/** Attachments that are detached from a message, and the note that replaces them, in the structures that mail clients produce. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -29,8 +29,8 @@ function without(mail: Buffer): Buffer {
 
 const textsOf = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.texts;
 
-describe('files apart from their mail', () => {
-  it('leave a word above the text, with a link in the HTML', () => {
+describe('detached attachments', () => {
+  it('leave a note above the text, with a link in the HTML', () => {
     const page = `Content-Type: text/html\n\n<p>Here they <b>are</b>.</p>`;
     const both = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${page}\n--a--`;
     const mail = bytes(`${HEADER}${mixed('m', both, FILE('a.pdf'), FILE('b.pdf'))}\n`);
@@ -42,7 +42,7 @@ describe('files apart from their mail', () => {
     assert.match(html, /<a href="https:\/\/mail\.example\.org\/letters\/m\.1\?a=1&#38;b=2">/);
   });
 
-  it('are found between the texts of Apple Mail', () => {
+  it('are found between the text parts of Apple Mail', () => {
     const inner = mixed(
       'i',
       'Content-Type: text/html\n\n<p>one</p>',
@@ -57,7 +57,7 @@ describe('files apart from their mail', () => {
     assert.ok(plain.includes('Your files') && html.includes('Your files'));
   });
 
-  it('may be the whole mail', () => {
+  it('may be the whole message', () => {
     for (const content of [
       FILE('a.pdf'),
       mixed('m', FILE('a.pdf'), FILE('b.pdf')),
@@ -69,13 +69,13 @@ describe('files apart from their mail', () => {
     }
   });
 
-  it('leave the word as a part of its own where no text can take it', () => {
+  it('leave the note as a separate part if there is no text to add it to', () => {
     const odd = 'Content-Type: text/plain; charset=x-nobody-knows\n\n\xa4\xa4';
     const rest = without(bytes(`${HEADER}${mixed('m', odd, FILE('a.pdf'))}\n`));
     assert.match(textsOf(rest)[0] ?? '', /Your files/);
   });
 
-  it('are no invitations, pictures of the text, or signed parts', () => {
+  it('do not include invitations, inline images or signed parts', () => {
     const invitation = FILE('invite.ics', 'text/calendar');
     const related =
       'Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src="cid:x">\n--r\nContent-Type: image/png\nContent-ID: <x>\n\nP\n--r--';
@@ -83,7 +83,7 @@ describe('files apart from their mail', () => {
     assert.deepEqual(namesIn(bytes(`${HEADER}${mixed('m', related, invitation, signed)}\n`)), []);
   });
 
-  it('are as large as what was attached', () => {
+  it('have the size of the original attachment', () => {
     const content = Buffer.alloc(100_000, 7).toString('base64').replace(/.{76}/g, '$&\r\n');
     const file = FILE('a.pdf').replace(
       '\n\ncontent of a.pdf',
@@ -94,9 +94,9 @@ describe('files apart from their mail', () => {
   });
 });
 
-describe('the word in their place', () => {
+describe('the replacement note', () => {
   const facts = { link: LINK, untilMs: Date.UTC(2027, 2, 20), address: 'mia@client.example', sender: null };
-  it('names ten of many, in four languages', () => {
+  it('lists at most ten files, in four languages', () => {
     const files = Array.from({ length: 12 }, (_, i) => ({ name: `${i}.pdf`, sizeBytes: 2_000_000 }));
     const text = linkedFilesText('en', { ...facts, files });
     assert.ok(text.includes('9.pdf') && !text.includes('10.pdf') && text.includes('and 2 more files'), text);
@@ -107,7 +107,7 @@ describe('the word in their place', () => {
           .includes(LINK),
       );
   });
-  it('says who tells the password, until the partner has chosen one', () => {
+  it('says who provides the password, until the recipient has chosen one', () => {
     const files = [{ name: '', sizeBytes: 1 }];
     const first = linkedFilesText('en', { ...facts, files, sender: 'alice@example.org' });
     assert.match(

@@ -1,12 +1,12 @@
 /**
- * Real etcd members on free ports of the loopback, mutual TLS, in a scratch folder, started by our own start line.
+ * Real etcd members on free loopback ports, with mutual TLS, in a scratch folder, started with our own command line.
  *
  *   const etcd = await EtcdMembers.start({ count: 3 });
  *   const quorum = etcd.quorum();
  *   … etcd.kill(0); await etcd.restart(0); …
  *   await etcd.remove();
  *
- * The kernel ends the members when the test's process is gone, however it went (setpriv --pdeathsig).
+ * The kernel kills the members when the test's process is gone, for any reason (setpriv --pdeathsig).
  */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
@@ -23,8 +23,8 @@ import { freePort } from '../../free-port.ts';
 import { until } from '../../gateway/until.ts';
 import { TestAuthority } from './test-authority.ts';
 
-const READY_MS = 60_000; // Two busy cores; a second when they are free.
-const STARTS_MAX = 3; // Between choosing a free port and using it another test may take it.
+const READY_MS = 60_000; // Allows for two busy cores; a second is enough on idle ones.
+const STARTS_MAX = 3; // Another test may take a free port between choosing and using it.
 
 /** Another version may be tried: `SEALGATE_TEST_ETCD=/path/to/etcd`. */
 export const ETCD = process.env.SEALGATE_TEST_ETCD ?? '/usr/bin/etcd';
@@ -107,7 +107,7 @@ export class EtcdMembers {
     return this.members.map(({ address }) => address);
   }
 
-  /** A way to the keys; `first` names the member that is asked first. */
+  /** A quorum client. `first` is the member that it contacts first. */
   quorum(options: { credentials?: ClientCredentials; prefix?: string; first?: number } = {}): EtcdQuorum {
     const { credentials = this.root, prefix = PREFIX, first = 0 } = options;
     const endpoints = [...this.addresses.slice(first), ...this.addresses.slice(0, first)];
@@ -116,7 +116,7 @@ export class EtcdMembers {
     return quorum;
   }
 
-  /** Starts member `i`, which does not run; `more`: words at the end of its start line. */
+  /** Starts member `i`, which must not be running. `more`: additional arguments. */
   run(i: number, ...more: readonly string[]): void {
     const member = this.members[i]!;
     const log = openSync(member.log, 'a');
@@ -128,7 +128,7 @@ export class EtcdMembers {
     closeSync(log);
   }
 
-  /** Every running member knows the leader. */
+  /** Waits until every running member knows the leader. */
   async ready(): Promise<void> {
     for (const member of this.members) {
       if (!member.process) continue;
@@ -146,7 +146,7 @@ export class EtcdMembers {
     }
   }
 
-  /** Index of the member that leads, as a running one says. */
+  /** The index of the leader, according to a running member. */
   async leader(): Promise<number> {
     let found = -1;
     const known = async (): Promise<boolean> => {
@@ -184,7 +184,7 @@ export class EtcdMembers {
     await this.ready();
   }
 
-  /** Adds a learner and starts it; not promoted. */
+  /** Adds a learner and starts it, without promoting it. */
   async join(): Promise<{ index: number; id: bigint }> {
     const ports = await Promise.all([freePort(), freePort()]);
     const index = this.members.length;
@@ -211,7 +211,7 @@ export class EtcdMembers {
     return readFileSync(member.log, 'utf8').slice(-4_000);
   }
 
-  /** Ends all members and removes what they have written. */
+  /** Stops all members and removes their data. */
   async remove(): Promise<void> {
     for (const open of this.#open) open.close();
     await Promise.all(this.members.map((_, i) => this.kill(i)));

@@ -1,4 +1,4 @@
-/** Certification authorities for etcd's clients and members, and what they issue, made by OpenSSL in a folder of their own. */
+/** CAs for etcd clients and members, and their certificates, created by OpenSSL in a separate folder. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,12 +21,12 @@ export class TestAuthority {
     ]);
   }
 
-  /** For a listener, or a member: loopback by name and by address, no common name. Gives the paths. */
+  /** For a listener or a member: loopback by name and by address, without a common name. Returns the paths. */
   issueServer(name: string): { certificate: string; key: string } {
     return this.#issue(name, '/O=Sealgate', 'serverAuth,clientAuth', 'DNS:localhost,IP:127.0.0.1');
   }
 
-  /** For a client of this name, to be used with servers that another authority may have issued. */
+  /** For a client with this name. The server certificates may come from another CA. */
   credentials(commonName: string, servers: TestAuthority = this): ClientCredentials {
     const { certificate, key } = this.#issue(`client-${commonName}`, `/CN=${commonName}`, 'clientAuth');
     return {

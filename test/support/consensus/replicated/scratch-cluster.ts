@@ -1,4 +1,7 @@
-/** Gateways with logs in scratch folders over one quorum, a fake one unless another is given: keys, peers that read each other's logs, opening, closing. */
+/**
+ * Gateways with logs in scratch folders on one quorum (a fake one by default): their keys, peers that read each other's
+ * logs, and opening and closing.
+ */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import type { Position } from '#consensus/event-log.ts';
@@ -14,7 +17,7 @@ import { CLUSTER, removeFolder, scratchFolder } from '../scratch-log.ts';
 
 const EMPTY_HEAD = { position: 0n, hash: new Uint8Array(32), generation: 1 };
 
-/** Looks often; patient all the same, since the machine may be busy. */
+/** Polls often, but keeps long timeouts because the machine may be busy. */
 export const SHORT_TIMING = { pollMs: 50, backoffMsMax: 20, ackMs: 20 };
 
 export function eventually(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
@@ -39,7 +42,7 @@ export class ScratchCluster {
     this.client = client ?? (() => this.quorum.client());
   }
 
-  /** `client`: ways to another quorum than the fake one. */
+  /** `client` creates clients for a quorum other than the fake one. */
   static async form(client?: () => KeyValueQuorum): Promise<ScratchCluster> {
     const cluster = new ScratchCluster(await scratchFolder(), client);
     await formLog(cluster.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
@@ -50,7 +53,7 @@ export class ScratchCluster {
     return (node) => this.#keys.get(node) ?? null;
   }
 
-  /** A gateway with a key that the others know, and a log of its own. */
+  /** Adds a gateway with its own log and a key that the others know. */
   async join(options: Partial<ReplicatedLogOptions> = {}): Promise<ScratchGateway> {
     const node = `gateway-${this.gateways.length + 1}`;
     const { privateKey } = generateKeyPairSync('ed25519');
@@ -85,7 +88,7 @@ export class ScratchCluster {
     return gateway.log;
   }
 
-  /** The logs of the other gateways, whichever has most. */
+  /** Reads from whichever other gateway has the longest log. */
   peersOf(folder: string): PeerLog {
     const others = (): ScratchGateway[] => this.gateways.filter((gateway) => gateway.folder !== folder);
     return {

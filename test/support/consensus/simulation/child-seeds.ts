@@ -1,5 +1,5 @@
 /**
- * Runs seeds of the simulation and ends with one line, JSON: how many, and the failing ones.
+ * Runs simulation seeds and prints one JSON line with their number and the failing ones.
  *
  *   child-seeds.ts <from> <to> [control]
  */
@@ -7,7 +7,7 @@
 import type { Control } from './sim-gateway.ts';
 import { type SimReport, simulate } from './simulate.ts';
 
-const FAILURES_MAX = 5; // The first ones tell enough.
+const FAILURES_MAX = 5; // The first few are enough.
 
 export interface SeedsReport {
   readonly runs: number;
@@ -16,7 +16,7 @@ export interface SeedsReport {
   readonly failures: readonly { readonly seed: number; readonly message: string }[];
 }
 
-Error.stackTraceLimit = 0; // Most errors here are answers that are expected, and made by the million.
+Error.stackTraceLimit = 0; // Most errors here are expected responses, and millions are created.
 const [from = '1', to = '2', control = 'none'] = process.argv.slice(2);
 const failures: { seed: number; message: string }[] = [];
 let runs = 0;

@@ -1,11 +1,11 @@
-/** What callers asked and were told, in order, and what must be true of it when all is over. */
+/** The ordered history of requests and responses, and the invariants that it must satisfy at the end. */
 import assert from 'node:assert/strict';
 import { NO_HASH } from '#consensus/event-codec.ts';
 import type { Appended, Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
 
 export type Outcome =
   | { readonly kind: 'recorded'; readonly appended: Appended }
-  /** Surely not applied. `actual` of a refused expectation. */
+  /** Definitely not applied. `actual` comes from a failed expectation. */
   | { readonly kind: 'refused'; readonly actual: bigint }
   | { readonly kind: 'failed' }
   | { readonly kind: 'unknown' };
@@ -13,9 +13,9 @@ export type Outcome =
 export interface Told {
   readonly batch: readonly Draft[];
   readonly expect: Expect;
-  /** Order of the first call among all calls and answers. */
+  /** The sequence number of the first call, among all calls and responses. */
   readonly calledAt: number;
-  /** Order of the last answer; that of the end when there was none. */
+  /** The sequence number of the last response, or of the end of the run if there was none. */
   answeredAt: number;
   outcome: Outcome;
 }
@@ -41,8 +41,8 @@ export class History {
   }
 
   /**
-   * `logs`: each gateway's, the longest being the cluster's. `isOurs`: events that nobody but these callers records; of
-   * the others only the chain is checked.
+   * `logs`: each gateway's log; the longest is the cluster's. `isOurs` selects the events that only these callers
+   * record; for the others, only the chain is checked.
    */
   check(
     logs: readonly (readonly StoredEvent[])[],
@@ -60,7 +60,7 @@ export class History {
     this.#checkOrder();
   }
 
-  /** Every event was asked for by someone, and stands once. */
+  /** Every event was requested by a caller, and appears once. */
   #checkOrigin(events: readonly StoredEvent[]): Map<string, bigint> {
     const asked = new Set(this.told.flatMap(({ batch }) => batch.map(({ id }) => id)));
     const positions = new Map<string, bigint>();
@@ -96,7 +96,7 @@ export class History {
     this.#checkRefusals();
   }
 
-  /** Who is told of a lower version than expected must not have been told so from a log that was behind. */
+  /** A refusal that reports a lower version than expected must not come from a log that was behind. */
   #checkRefusals(): void {
     for (const { expect, outcome, calledAt } of this.told) {
       if (outcome.kind !== 'refused' || expect === 'any' || 'head' in expect) continue;

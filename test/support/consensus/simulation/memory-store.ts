@@ -1,6 +1,6 @@
 /**
- * A gateway's own log in memory: what survives a crash, and an incarnation's hand on it. A write takes a moment, and is
- * whole or not there when the gateway dies meanwhile.
+ * A gateway's local log in memory: the state that survives a crash, and one incarnation's handle on it. A write takes
+ * some time, and is either complete or absent if the gateway dies during it.
  */
 import { damaged, NO_HASH } from '#consensus/event-codec.ts';
 import type { SealedEvent } from '#consensus/event-group.ts';
@@ -29,7 +29,7 @@ export class MemoryLog {
 }
 
 export class MemoryStore implements ReplicaStore {
-  /** False: the process is dead; nothing of it goes on. */
+  /** False: the process is dead, and none of its operations continue. */
   alive = true;
   readonly #log: MemoryLog;
   readonly #clock: SimClock;

@@ -1,6 +1,6 @@
 /**
- * What befalls the cluster in a run: cuts, lost majorities, deaths, broken watches, compaction, a full store, trimming,
- * and now and then somebody with access to the quorum who is no gateway.
+ * The faults of a run: partitions, lost majorities, crashes, broken watches, compaction, a full store, trimming, and
+ * occasionally an intruder with access to the quorum.
  */
 import { encodeCanonical, hashOf, recordOf } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
@@ -22,9 +22,9 @@ export interface NemesisContext {
 const ROGUE_RATE = 0.15;
 
 export class Nemesis {
-  /** What the stranger did, or null. */
+  /** What the intruder did, or null. */
   rogue: string | null = null;
-  /** After it nothing can be appended any more, and every gateway must say so. */
+  /** True if nothing can be appended after the intrusion, which every gateway must report. */
   isBlocking = false;
   readonly #context: NemesisContext;
   readonly #deeds: readonly (() => Promise<void>)[];
@@ -95,7 +95,7 @@ export class Nemesis {
     store.full = false;
   }
 
-  /** As trim-log.ts, without checkpoints: up to what all have on their disks. */
+  /** Like trim-log.ts, without checkpoints: trims up to what every gateway has on disk. */
   async #trim(): Promise<void> {
     const { quorum, gateways } = this.#context;
     const { store } = quorum;
@@ -143,7 +143,7 @@ export class Nemesis {
     this.rogue = 'forged';
   }
 
-  /** An old event, signed as it is, in the place of the next one. */
+  /** Replays an old event, with its original signature, as the next one. */
   #replay(): void {
     const { disk } = this.#context.gateways[0]!;
     if (disk.records.length === 0) return;

@@ -1,4 +1,4 @@
-/** Virtual time and chance from a seed: all that makes a run of the simulation the same every time. */
+/** Virtual time and seeded randomness, which make a simulation run deterministic. */
 import type { LogClock } from '#consensus/checkpoints.ts';
 
 interface Timer {
@@ -10,7 +10,7 @@ interface Timer {
 export class SimClock implements LogClock {
   #now = 0;
   #order = 0;
-  readonly #timers: Timer[] = []; // A heap: the earliest first, of equals the one that was set first.
+  readonly #timers: Timer[] = []; // A heap, ordered by time and then by creation.
 
   nowMs(): number {
     return 1_770_000_000_000 + Math.floor(this.#now);
@@ -32,7 +32,7 @@ export class SimClock implements LogClock {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Lets time pass until `done` or until `untilMs`; between two timers everything that was resolved runs to its end. */
+  /** Advances time until `done` or `untilMs`. Between two timers, all resolved promises run to completion. */
   async run(untilMs: number, done: () => boolean): Promise<void> {
     while (!done()) {
       await new Promise<void>((turn) => setImmediate(turn));
@@ -89,7 +89,7 @@ function isBefore(a: Timer, b: Timer): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
-/** Chance from a seed (mulberry32). */
+/** Seeded randomness (mulberry32). */
 export class Chance {
   #state: number;
 
@@ -106,7 +106,7 @@ export class Chance {
     return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
   };
 
-  /** A whole number in [0, below). */
+  /** An integer in [0, below). */
   below(below: number): number {
     return Math.floor(this.next() * below);
   }

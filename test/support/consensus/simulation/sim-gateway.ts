@@ -1,4 +1,4 @@
-/** One gateway of the simulation: a disk that lasts, and incarnations of the engine's core that come and go. */
+/** One simulated gateway: a persistent disk, and successive incarnations of the replicated log's core. */
 import { hash as digestOf } from 'node:crypto';
 import { decodeRecord } from '#consensus/event-codec.ts';
 import type { SealedEvent } from '#consensus/event-group.ts';
@@ -26,7 +26,7 @@ export const SIM_TIMING = {
   checkpointEvents: 10,
 };
 
-/** What a control switches off, to see that the checks notice. */
+/** Safeguards that a control disables, to prove that the checks notice. */
 export const controls = ['idempotence', 'head-compare', 'signatures', 'chain'] as const;
 export type Control = 'none' | (typeof controls)[number];
 
@@ -39,7 +39,7 @@ export interface SimContext {
   readonly peersOf: (gateway: SimGateway) => PeerLog;
 }
 
-/** As good as a signature here, and a hundred times as quick. */
+/** As good as a real signature here, and a hundred times faster. */
 function simSignature(node: string, message: Uint8Array): Buffer {
   const half = digestOf('sha256', Buffer.concat([Buffer.from(node), message]), 'buffer');
   return Buffer.concat([half, half]);
@@ -64,7 +64,7 @@ export class SimGateway {
     return this.replica.append(batch, expect);
   }
 
-  /** The process dies at once, and another one begins on the same disk. */
+  /** Kills the process at once, and starts another on the same disk. */
   restart(): void {
     this.#store.alive = false;
     this.client.kill();
@@ -124,7 +124,7 @@ function withoutIds(store: MemoryStore): ReplicaStore {
   };
 }
 
-/** Takes whatever the quorum says for the next event. */
+/** Accepts whatever the quorum returns as the next event. */
 function unchained(record: Buffer): SealedEvent {
   return { event: decodeRecord(record), record };
 }

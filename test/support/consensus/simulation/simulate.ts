@@ -1,6 +1,6 @@
 /**
- * One run of the simulation: some gateways over the fake quorum, callers that append, a nemesis, all from one seed; the
- * history is checked at the end. The same seed is the same run, to the last turn.
+ * One simulation run, derived from one seed: gateways on the fake quorum, callers that append, and a nemesis. The
+ * history is checked at the end. The same seed always gives exactly the same run.
  */
 import type { Draft, Expect, LogError } from '#consensus/event-log.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
@@ -14,16 +14,16 @@ import { Chance, SimClock } from './sim-clock.ts';
 import { type Control, SIM_TIMING, SimGateway } from './sim-gateway.ts';
 
 const VIRTUAL_MS_MAX = 600_000;
-const CALM_MS_MAX = 60_000; // Until everybody has everything, once nothing errs any more.
+const CALM_MS_MAX = 60_000; // The time allowed for convergence once the faults stop.
 const EMPTY_HEAD = { position: 0n, hash: new Uint8Array(32), generation: 1 };
 const PAYLOAD = Buffer.from('{}');
 
 export interface SimReport {
   readonly events: number;
   readonly calls: number;
-  /** Hash of the last event: everything that was recorded. */
+  /** The hash of the last event, which covers everything that was recorded. */
   readonly head: string;
-  /** What somebody did to the quorum, or null. */
+  /** What an intruder did to the quorum, or null. */
   readonly rogue: string | null;
 }
 
@@ -98,10 +98,10 @@ class Simulation {
     return { events, calls: this.#history.told.length, head, rogue: nemesis.rogue };
   }
 
-  /** Nothing errs any more: everybody gets everything, and can append again. */
+  /** With no more faults, every gateway must catch up and be able to append again. */
   async #settle(isBlocked: boolean): Promise<void> {
     const startedMs = this.#clock.elapsedMs();
-    await this.#clock.wait(2 * SIM_TIMING.pollMs); // Each has looked once more.
+    await this.#clock.wait(2 * SIM_TIMING.pollMs); // Every gateway has polled once more.
     if (!isBlocked) {
       await Promise.all(
         this.#gateways.map(async (gateway) => {
@@ -140,7 +140,7 @@ class Simulation {
     }
   }
 
-  /** Asks, and often again after an unclear answer, perhaps another gateway; sometimes two at once. */
+  /** Appends, and often retries after an unclear response, perhaps on another gateway and sometimes on two at once. */
   async #persist(gateway: SimGateway, told: Told): Promise<Outcome> {
     const chance = this.#chance;
     if (chance.happens(0.1)) return this.#askTwo(told);
@@ -242,7 +242,7 @@ class Simulation {
   }
 }
 
-/** Refused by a version that is already behind: then it can never have been recorded. */
+/** Refused because of a version that is already behind, so it can never have been recorded. */
 function isOutrun(outcome: Outcome, expect: Expect): boolean {
   if (outcome.kind !== 'refused' || expect === 'any') return false;
   return outcome.actual > ('head' in expect ? expect.head : BigInt(expect.version));

@@ -1,4 +1,4 @@
-/** What the tests write is what other programs take for a `winmail.dat` of Outlook. */
+/** Other programs accept the `winmail.dat` files that the tests write as Outlook's. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** An exported log: verified offline, and what each kind of change to it is called. */
+/** Offline verification of an exported log, and how each kind of tampering is reported. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ import {
 } from '../../../../support/consensus/scratch-log.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
 
-const EVENTS = 1210; // Beyond one checkpoint.
+const EVENTS = 1210; // More than one checkpoint interval.
 
 describe('an exported log', () => {
   let ledger: RunningLedger;
@@ -66,7 +66,7 @@ describe('an exported log', () => {
     return report.firstWrong?.position;
   };
 
-  it('is whole, says whose it is, and is for its owner only', async () => {
+  it('is complete, names its gateway, and is readable only by its owner', async () => {
     const report = await verifyExport(path);
     assert.deepEqual([report.ok, report.firstWrong, report.events], [true, null, String(EVENTS)]);
     assert.ok(report.checkpoints >= 1);
@@ -89,35 +89,35 @@ describe('an exported log', () => {
     }
   });
 
-  it('names an event that was dropped', async () => {
+  it('reports a dropped event', async () => {
     for (const position of [1, 500, EVENTS]) {
       const changed = lines.filter((_, i) => i !== lineOf(position)).join('');
       assert.equal(wrongAt(await verifyAs(changed)), String(position));
     }
   });
 
-  it('names two events that were swapped', async () => {
+  it('reports two swapped events', async () => {
     const changed = [...lines];
     const [a, b] = [lineOf(700), lineOf(701)];
     [changed[a], changed[b]] = [changed[b]!, changed[a]!];
     assert.equal(wrongAt(await verifyAs(changed.join(''))), '700');
   });
 
-  it('notices a tail that was cut, also exactly behind a signed checkpoint', async () => {
+  it('detects a truncated tail, even directly after a signed checkpoint', async () => {
     assert.equal(wrongAt(await verifyAs(lines.slice(0, lineOf(800)).join(''))), '800');
     assert.equal(wrongAt(await verifyAs(good.subarray(0, good.length - 1))), String(EVENTS + 1));
     const checkpoint = lines.findIndex((line) => line.startsWith('{"checkpoint"'));
     const cut = lines.slice(0, checkpoint + 1);
     const { position } = JSON.parse(lines[checkpoint]!).checkpoint;
     assert.equal(wrongAt(await verifyAs(cut.join(''))), String(Number(position) + 1));
-    // A checkpoint cannot pass for the end that the ledger signed.
+    // A checkpoint cannot pass for the signed end.
     const forged = lines[checkpoint]!.replace('{"checkpoint"', '{"end"');
     assert.equal(wrongAt(await verifyAs([...cut, forged].join(''))), position);
     const end = lines.at(-1)!;
     assert.equal(wrongAt(await verifyAs([...cut, end].join(''))), String(Number(position) + 1));
   });
 
-  it('notices a head that was cut, and what was put in', async () => {
+  it('detects a missing start and inserted lines', async () => {
     assert.equal(wrongAt(await verifyAs([lines[0], ...lines.slice(lineOf(2))].join(''))), '1');
     const twice = [...lines];
     twice.splice(lineOf(5), 0, lines[lineOf(5)]!);
@@ -127,7 +127,7 @@ describe('an exported log', () => {
     assert.equal(wrongAt(await verifyAs('\n')), '0');
   });
 
-  it('notices an event that was altered and hashed anew', async () => {
+  it('detects an event that was altered and rehashed', async () => {
     const read = parseLine(Buffer.from(lines[lineOf(EVENTS)]!));
     assert.ok(read.kind === 'event');
     const altered: StoredEvent = { ...read.event, actor: 'operator/mallory' };
@@ -138,7 +138,7 @@ describe('an exported log', () => {
     assert.match(report.firstWrong!.problem, /not signed/);
   });
 
-  it('shows another key when the whole history was made anew with it', async () => {
+  it('shows a different key if the whole history was rebuilt with it', async () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     const header = parseHeader(Buffer.from(lines[0]!));
     const [node] = Object.keys(header.keys);
@@ -149,14 +149,14 @@ describe('an exported log', () => {
     const forged = headerLine(header.clusterId, mine) + headLine('end', end);
     const honest = await verifyExport(path);
     const report = await verifyAs(forged);
-    assert.equal(report.ok, true); // Only the key tells.
+    assert.equal(report.ok, true); // Only the key reveals it.
     assert.notEqual(report.keys[0]!.fingerprint, honest.keys[0]!.fingerprint);
     const changed = join(ledger.layout.root, 'changed.jsonl');
     assert.equal(wrongAt(await verifyExport(changed, { publicKeys: header.keys })), '0');
     assert.equal((await verifyExport(path, { publicKeys: header.keys })).ok, true);
   });
 
-  it('leaves no half file behind', async () => {
+  it('leaves no partial file behind', async () => {
     const client = ledger.client();
     const failing = {
       identity: client.identity,
@@ -170,7 +170,7 @@ describe('an exported log', () => {
     for (const name of [file, `${file}.part`]) assert.throws(() => statSync(name), { code: 'ENOENT' });
   });
 
-  it('is read up to a position or a moment', async () => {
+  it('can be read up to a position or a time', async () => {
     const client = ledger.client();
     const positions = (await all(readUntil(client, { from: 3n, position: 1005n }))).map((e) => e.position);
     assert.deepEqual([positions.at(0), positions.at(-1), positions.length], [3n, 1005n, 1003]);
@@ -179,8 +179,8 @@ describe('an exported log', () => {
   });
 });
 
-describe('a flipped octet in an exported log', () => {
-  it('is noticed wherever it is, and named by its event', async () => {
+describe('a flipped byte in an exported log', () => {
+  it('is detected anywhere, and attributed to its event', async () => {
     const folder = await scratchFolder();
     const clock = handClock();
     const log = await openLog(folder, { clock });

@@ -1,4 +1,4 @@
-/** The documented format is enough: a verifier in Python and ours say the same of a real export, and of changed ones. */
+/** The documented format is sufficient: a Python verifier agrees with ours on a real export and on modified ones. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ describe('a second verifier', () => {
   });
   after(() => ledger.dispose());
 
-  /** Both find each wrong, in the same line. */
+  /** Asserts that both reject each file at the same line. */
   async function bothRefuse(changed: readonly (string | Buffer)[]): Promise<void> {
     const files = changed.map((content, n) => {
       writeFileSync(fileOf(`changed-${n}`), content);
@@ -68,7 +68,7 @@ describe('a second verifier', () => {
     assert.ok(out.includes(keys[0]!.fingerprint));
   });
 
-  it('refuses what was dropped, swapped, added or written in another way', async () => {
+  it('rejects dropped, swapped, added and re-encoded lines', async () => {
     const [header = '', one = '', two = '', three = '', end = ''] = short;
     const at = long.findIndex((line) => line.startsWith('{"checkpoint"'));
     const whole = short.join('');
@@ -89,7 +89,7 @@ describe('a second verifier', () => {
     assert.equal(secondVerifier(fileOf('changed-0')).code, 1);
   });
 
-  it('refuses a flipped bit wherever it is', async () => {
+  it('rejects a flipped bit anywhere', async () => {
     const good = Buffer.from(short.join(''));
     const changed: Buffer[] = [];
     for (let at = 0; at < good.length; at += 17) {

@@ -1,5 +1,6 @@
 /**
- * Backups over a real log and real keys: what they hold when things change meanwhile, and what a restore refuses.
+ * Backups with a real log and real keys: their contents under concurrent changes, and what a restore rejects.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -107,7 +108,7 @@ describe('a backup', () => {
     assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line of a trace\n');
   });
 
-  it('has the log at one position, whatever is recorded meanwhile', async () => {
+  it('contains the log at one position, despite concurrent appends', async () => {
     const { ledger } = stage.parts;
     const { position } = await ledger.head();
     let changes = 0;
@@ -122,7 +123,7 @@ describe('a backup', () => {
     assert.ok(!plain.includes('new-0.example') && !plain.includes('later/'));
   });
 
-  it('has nothing of what was erased from the vault, or replaced', async () => {
+  it('contains nothing that was erased from or replaced in the vault', async () => {
     const { vault } = stage.parts.ledger;
     const [erased, replaced, kept] = [randomBytes(32), randomBytes(32), randomBytes(32)];
     await vault.put('data-key/erased', erased);
@@ -136,11 +137,11 @@ describe('a backup', () => {
     );
   });
 
-  it('does not keep on disk what is erased while it waits for its reader', async () => {
+  it('does not keep erased data on disk while it waits for its reader', async () => {
     const { ledger, layout } = stage.parts;
     const secret = randomBytes(32);
     await ledger.vault.put('data-key/meanwhile', secret);
-    // So much that `ledger` has to wait in the middle of the vault.
+    // Enough data that `ledger` blocks in the middle of the vault.
     for (let n = 0; n < 100; n++) await ledger.vault.put(`filler/${n}`, randomBytes(60_000));
     let erased: Promise<void> | undefined;
     await backup((piece) => {
@@ -154,7 +155,7 @@ describe('a backup', () => {
     );
   });
 
-  it('follows a mail that moves on while it is read, and not the file that is written over', async () => {
+  it('follows a message that moves while it is being read, not the overwritten file', async () => {
     const { spoolReady, spoolSpare, queueReady } = stage.parts.layout;
     put(join(spoolReady, 'moving.sgf'), 'spooled');
     const file = await backup((piece) => {
@@ -171,13 +172,13 @@ describe('a backup', () => {
 });
 
 describe('a restore', () => {
-  it('leaves out the mail when it is asked to', async () => {
+  it('omits undelivered messages on request', async () => {
     const { layout, done } = restore(good, { withMail: false });
     assert.equal((await done).proof.mails, 1);
     assert.ok(!existsSync(layout.spoolHold) && existsSync(layout.keys));
   });
 
-  it('names a certificate of the data folder where it is renewed, not a copy of it', async () => {
+  it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
     const { root, serverCertificates } = stage.parts.layout;
     const [pem, file] = [join(serverCertificates, 'web.pem'), join(folder, 'old', 'sealgate.yaml')];
     put(pem, 'certificate and key');
@@ -188,13 +189,13 @@ describe('a restore', () => {
     assert.deepEqual([web.tlsCertificate, web.tlsKey], [kept, kept]);
   });
 
-  it('refuses a wrong key', async () => {
+  it('rejects a wrong key', async () => {
     await refused(/This key does not decrypt the backup/, good, {
       privateKey: (await newAgeKey()).privateKey,
     });
   });
 
-  it('refuses a file that is cut off, damaged, or something else', async () => {
+  it('rejects a file that is truncated, damaged or not a backup', async () => {
     for (const bytes of [0, 100, 70_000, good.length - 1])
       await refused(/truncated or damaged/, good.subarray(0, bytes));
     const at = good.length >> 1;
@@ -202,20 +203,20 @@ describe('a restore', () => {
     await refused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
   });
 
-  it('refuses what was changed and encrypted again, and the backup of another gateway', async () => {
+  it("rejects a modified and re-encrypted backup, and another gateway's backup", async () => {
     const plain = await plainOf(good);
     plain.write('A LINE', plain.indexOf('a line of a trace'));
     await refused(/changed after the gateway signed it/, await sealedOf(plain));
     await refused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
   });
 
-  it('writes nothing outside of its folder', async () => {
+  it('writes nothing outside its folder', async () => {
     const head = tarHeader({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
     await refused(/an entry has an invalid name/, await sealedOf(head));
     assert.ok(!existsSync(join(folder, 'outside')));
   });
 
-  it('refuses a backup whose keys do not open', async (t) => {
+  it('rejects a backup whose keys cannot be decrypted', async (t) => {
     const path = join(stage.parts.layout.keys, 'node.key');
     const own = readFileSync(path);
     t.after(() => writeFileSync(path, own));
@@ -224,7 +225,7 @@ describe('a restore', () => {
   });
 });
 
-describe('the process of a backup', () => {
+describe('the backup process', () => {
   const start = (settingsFile: string | null) => {
     const order = {
       data: stage.parts.layout.root,
@@ -236,7 +237,7 @@ describe('the process of a backup', () => {
     return startJob(order, new AbortController().signal);
   };
 
-  it('fails the test when the store gives back something else, and leaves no scratch folder', async () => {
+  it('fails the restore test if the store returns different data, and leaves no scratch folder', async () => {
     const job = await start(null);
     try {
       const file = await buffer(job.written());
@@ -247,7 +248,7 @@ describe('the process of a backup', () => {
     assert.ok(!existsSync(stage.parts.layout.unpacked));
   });
 
-  it('does not let a backup pass for complete that it could not write', async () => {
+  it('does not report a backup as complete if it could not be written', async () => {
     const job = await start(join(folder, 'missing.yaml'));
     await assert.rejects(buffer(job.written()), /missing\.yaml: no such file/).finally(job.end);
   });

@@ -1,5 +1,6 @@
 /**
- * What every store of backups does: a folder, and a real S3 server.
+ * The contract of backup stores, against a folder and a real S3 server.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -31,7 +32,7 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
   const large = randomBytes(17 * MEGABYTE); // Two parts.
   const names = async (): Promise<string[]> => (await given().store.list()).map(({ name }) => name);
 
-  it('gives back what it was given, small or large, and lists the newest first', async () => {
+  it('returns what was stored, small or large, and lists the newest first', async () => {
     const { store } = given();
     assert.deepEqual(await names(), []);
     for (const [second, octets] of [randomBytes(1000), large].entries()) {
@@ -47,14 +48,14 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
     );
   });
 
-  it('keeps nothing of a backup that breaks off', async () => {
+  it('keeps nothing of an interrupted backup', async () => {
     const { store, folder } = given();
     for (const octets of [randomBytes(1000), large])
       await assert.rejects(store.put(nameAt(2), pieces(octets, new Error('broke off'))), /broke off/);
     assert.deepEqual(readdirSync(folder).sort(), [nameAt(0), nameAt(1)]);
   });
 
-  it('removes one, and does not tell of other files', async () => {
+  it('removes a backup, and does not list unrelated files', async () => {
     await given().store.put('sealgate-notes.txt', pieces(Buffer.from('not a backup')));
     await given().store.remove(nameAt(0));
     assert.deepEqual(await names(), [nameAt(1)]);
@@ -66,7 +67,7 @@ describe('a folder', () => {
   after(() => rmSync(folder, { recursive: true }));
   contract(() => ({ store: folderStore(folder), folder }));
 
-  it('is not made when it is missing, as a mount may be', async () => {
+  it('is not created if it is missing, because it may be a mount point', async () => {
     const put = folderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
     await assert.rejects(put, /Create the folder, or mount it/);
   });
@@ -80,12 +81,12 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
   after(() => server?.stop());
   contract(() => ({ store: s3Store(server.access, NEVER), folder: server.folder }));
 
-  it('refuses a wrong secret, and the message says what to check', async () => {
+  it('rejects a wrong secret, and says what to check', async () => {
     const store = s3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
     await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
   });
 
-  it('is believed by its root or its issuing authority, by no other, and only under its own name', async () => {
+  it('is trusted through its root or issuing CA only, and only under its own name', async () => {
     const list = (change: object) => s3Store({ ...server.access, ...change }, NEVER).list();
     assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
     await assert.rejects(list({ trust: undefined }), /specify that CA/);
@@ -95,14 +96,14 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
     );
   });
 
-  it('says when the bucket is missing', async () => {
+  it('reports a missing bucket', async () => {
     const url = server.access.url.replace('bucket', 'other');
     await assert.rejects(s3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
   });
 });
 
 describe('the address of an S3 store', () => {
-  it('is public or in an allowed range, and never link-local or that of metadata', () => {
+  it('must be public or in an allowed range, and never link-local or a metadata address', () => {
     const among = (ranges: string[], addresses: string) =>
       addresses.split(' ').filter((one) => isAllowedStoreAddress(one, ranges));
     const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
@@ -113,7 +114,7 @@ describe('the address of an S3 store', () => {
     assert.deepEqual(among(['0.0.0.0/0', '::/0'], never), []);
   });
 
-  it('is connected to only where it is allowed, by number or by name, and asked again when it is busy', async (t) => {
+  it('is contacted only if allowed, by IP address or name, and retried when busy', async (t) => {
     let asked = 0;
     const own = createServer((_, response) =>
       response.writeHead(++asked === 1 ? 503 : 200).end('<ListBucketResult/>'),

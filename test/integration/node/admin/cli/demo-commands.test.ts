@@ -1,4 +1,4 @@
-/** Commands of the try-out, and the secret words of a cloud, against the management with ports in memory. */
+/** The demo commands and `cloud secrets`, against the admin API with in-memory services. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
@@ -12,7 +12,7 @@ before(async () => {
 });
 after(() => web?.dispose());
 
-it('sends, lists, shows, answers and clears mails of the try-out', async () => {
+it('sends, lists, shows, replies to and clears demo messages', async () => {
   const mails = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
   await good(run('try-out', 'send', 'openpgp'));
   const [{ id = '', protection = '' } = {}] = await mails();
@@ -24,6 +24,6 @@ it('sends, lists, shows, answers and clears mails of the try-out', async () => {
   assert.equal((await run('try-out', 'answer', id)).code, 1);
 });
 
-it('shows the secret words of a cloud', async () => {
+it('shows the secrets of a cloud mail server', async () => {
   assert.match(await good(run('cloud', 'words', 'school')), /outgoing +\S+/);
 });

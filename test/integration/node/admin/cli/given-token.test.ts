@@ -1,4 +1,4 @@
-/** The token of a join is taken from where no other user of the machine reads it. */
+/** A join token can be passed without exposing it to other users of the machine. */
 import assert from 'node:assert/strict';
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ describe('a join', () => {
   const file = join(folder, 'token.txt');
   let address: string;
   before(async () => {
-    address = `127.0.0.1:${await freePort()}`; // Nobody listens there, and a token that is none goes nowhere.
+    address = `127.0.0.1:${await freePort()}`; // Nothing listens there, and an invalid token is never sent.
     writeFileSync(file, 'SG1.none\n');
   });
   after(() => rmSync(folder, { recursive: true }));
@@ -22,7 +22,7 @@ describe('a join', () => {
     spawnSync(process.execPath, [PROGRAM, ...words, '--data', folder], { encoding: 'utf8', input });
 
   for (const who of ['cluster', 'witness']) {
-    it(`of a ${who} takes its token from a file, from standard input, or from the command`, () => {
+    it(`of a ${who} reads its token from a file, standard input or the command line`, () => {
       const asBefore = sealgate('', who, 'join', address, 'SG1.none');
       assert.equal(asBefore.status, 1, asBefore.stderr);
       assert.match(asBefore.stderr, /token/);

@@ -1,4 +1,4 @@
-/** The command line without a gateway: wrong use, nobody at home, and the real program's exit code. */
+/** The command line without a gateway: usage errors, an unreachable gateway, and the exit codes of the real program. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('wrong use ends with 2 and says what is right', () => {
+describe('a usage error exits with 2 and shows the correct usage', () => {
   for (const [words, text] of [
     [['no-such-word'], /unknown command 'no-such-word'/],
     [['queue', 'eat'], /unknown command 'eat'/],
@@ -71,8 +71,8 @@ describe('wrong use ends with 2 and says what is right', () => {
   }
 });
 
-describe('a choice between words', () => {
-  it('is a word of the command, as its usage says', async () => {
+describe('a choice of keywords', () => {
+  it('is part of the command, as its usage shows', async () => {
     for (const words of [
       ['domains', 'recipients', 'example.org', 'none'],
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'test'],
@@ -86,7 +86,7 @@ describe('a choice between words', () => {
 });
 
 describe('a text file in a code page', () => {
-  it('is refused with its line by every command that takes one; only a password may be in one', async () => {
+  it('is rejected with a line number by every command that reads one, except for a password file', async () => {
     const file = join(folder, 'ansi.yaml');
     writeFileSync(file, Buffer.from('a: 1\nname: Gehälter\n', 'latin1'));
     for (const words of [
@@ -99,7 +99,7 @@ describe('a text file in a code page', () => {
       assert.match(end.err, /ansi\.yaml:2: .*save it as UTF-8/);
     }
   });
-  it('is taken when only a comment loses letters by it', async () => {
+  it('is accepted if only a comment is affected', async () => {
     const file = join(folder, 'comment.yaml');
     writeFileSync(file, Buffer.from('# Gehälter\na: 1\n', 'latin1'));
     assert.match((await cli('--data', folder)('policy', 'draft', file)).err, /No gateway is responding/);
@@ -107,14 +107,14 @@ describe('a text file in a code page', () => {
 });
 
 describe('without a running gateway', () => {
-  it('every command that asks it ends with 1 and says so', async () => {
+  it('every command that needs it exits with 1 and says why', async () => {
     for (const words of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
       assert.match(end.err, /No gateway is responding in .*sealgate-cli-/);
     }
   });
-  it("says so when the gateway is another user's", {
+  it('reports that the gateway belongs to another user', {
     skip: process.getuid?.() !== 0 && 'needs root, to become another user',
   }, () => {
     process.seteuid?.('nobody');
@@ -124,7 +124,7 @@ describe('without a running gateway', () => {
       process.seteuid?.(0);
     }
   });
-  it('a word that is one of several is taken like any other', async () => {
+  it('a keyword from a choice is handled like any other', async () => {
     for (const words of [
       ['domains', 'recipients', 'example.net', 'people'],
       ['domains', 'recipients', 'example.net', 'mail-server'],
@@ -136,7 +136,7 @@ describe('without a running gateway', () => {
       assert.match(end.err, /No gateway is responding/);
     }
   });
-  it('so do those that ask the ledger', async () => {
+  it('commands that use the ledger do the same', async () => {
     for (const words of [
       ['audit', 'state'],
       ['audit', 'key'],
@@ -147,7 +147,7 @@ describe('without a running gateway', () => {
       assert.match(end.err, /No gateway is responding/);
     }
   });
-  it('a file that is not there ends with 1', async () => {
+  it('a missing file exits with 1', async () => {
     const end = await cli('--data', folder)('audit', 'verify', join(folder, 'none'));
     assert.equal(end.code, 1);
     assert.match(end.err, /none: no such file or directory/);
@@ -156,7 +156,7 @@ describe('without a running gateway', () => {
 
 describe('the program', () => {
   const run = (...words: string[]) => spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8' });
-  it('says what begins with a word, also where the word alone starts a process', () => {
+  it('lists the commands of a topic, even if the topic alone starts a process', () => {
     for (const [words, expected, other] of [
       [
         ['webmail', '--help'],
@@ -172,7 +172,7 @@ describe('the program', () => {
       assert.doesNotMatch(end.stdout, other);
     }
   });
-  it('starts no process with an option that it does not know, nor a webmail server without its settings', () => {
+  it('starts no process with an unknown option, and no webmail server without its settings', () => {
     const gatewayOnly = join(folder, 'gateway-only.yaml');
     writeFileSync(gatewayOnly, 'hostname: gateway.example.org\n');
     for (const [words, expected] of [
@@ -186,13 +186,13 @@ describe('the program', () => {
       assert.doesNotMatch(end.stderr, / at /);
     }
   });
-  it('prints help with every command, and ends with 0', () => {
+  it('prints help for every command, and exits with 0', () => {
     const end = run('help');
     assert.equal(end.status, 0);
     for (const word of ['start', 'certs crl', 'queue release', 'audit diff', 'policy explain', 'domains add'])
       assert.match(end.stdout, new RegExp(`sealgate ${word}`));
   });
-  it('has every command that the pages in docs/ write down', () => {
+  it('has every command that docs/ mentions', () => {
     const known = run('help').stdout.split('\n');
     const written = globSync('docs/**/*.md').flatMap(
       (page) => readFileSync(page, 'utf8').match(/^ *sealgate [a-z].*$/gm) ?? [],
@@ -210,8 +210,8 @@ describe('the program', () => {
         assert.ok(`${usage}\n${everywhere}`.includes(`--${option}`), line);
     }
   });
-  it('ends with 2 for an unknown word', () => assert.equal(run('frobnicate').status, 2));
-  it('ends with 2 and names the place when the settings are wrong', () => {
+  it('exits with 2 for an unknown command', () => assert.equal(run('frobnicate').status, 2));
+  it('exits with 2 and gives the location if the settings are invalid', () => {
     const end = run('status', '--config', join(folder, 'no.yaml'));
     assert.equal(end.status, 2, end.stderr);
     assert.match(end.stderr, /no\.yaml/);

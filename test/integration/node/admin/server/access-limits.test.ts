@@ -1,5 +1,7 @@
 /**
- * Where passwords, factors, tokens, two persons and the break-glass account meet, and when the log or `keys` is away.
+ * How passwords, two-factor authentication, tokens, four-eyes approval and the break-glass account interact, including
+ * while the log or `keys` is unavailable.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -24,7 +26,7 @@ before(async () => {
   state.signIn.outbox.stop();
   const { tokens, cluster } = demoPorts(state);
   const scope = ['cluster.recover', 'read'];
-  // A token is the name of its maker here.
+  // Here a token is simply its creator's name.
   const find = async (maker: string) =>
     ({ id: 't-1', maker, scope, organisation: null, state: 'valid' }) as unknown as TokenRow;
   const recover: typeof cluster.recover = async (_, { reason }) => void recovered.push(reason) as never;
@@ -68,7 +70,7 @@ const byToken = (maker: string, path: string, input: object) =>
   });
 
 describe('a password', () => {
-  it('is long and of any letters, is taken as typed, never ends, and is hashed slowly', async () => {
+  it('may be long and contain any character, is used as typed, never expires, and is hashed slowly', async () => {
     await web.addOperator('wilhelmina', ['auditor']);
     const client = await signedIn('wilhelmina');
     const change = (current: string, next: string) =>
@@ -90,7 +92,7 @@ describe('a password', () => {
 describe('a lost majority', () => {
   const asked = { confirmDead: [], reason: 'fire' };
 
-  it('needs two persons, of whom a token is its maker', async () => {
+  it('needs two operators to recover, and a token counts as its creator', async () => {
     web.state.approvals.demandedFor = ['recover-cluster'];
     const status = async (maker: string, name: string) =>
       (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
@@ -102,7 +104,7 @@ describe('a lost majority', () => {
     assert.deepEqual(recovered.splice(0), ['fire (agreed by operator/otto)']);
   });
 
-  it('is recovered by two operators with apps, although no use of a code can be recorded', async (t) => {
+  it('can be recovered by two operators with authenticator apps, although the use of a code cannot be recorded', async (t) => {
     for (const id of ['tina', 'theo']) await web.addOperator(id, ['system-operator']);
     await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
     const [tina, theo] = [await withApp('tina'), await withApp('theo')];
@@ -127,8 +129,8 @@ describe('a lost majority', () => {
   });
 });
 
-describe('a second factor', () => {
-  it('has recovery codes that work without keys, and outlasts a reset of the password', async (t) => {
+describe('two-factor authentication', () => {
+  it('has recovery codes that work without the keys process, and survives a password reset', async (t) => {
     await web.addOperator('rita', ['auditor']);
     const { nextCode, recoveryCodes } = await withApp('rita');
     assert.match(recoveryCodes[0]!, /^(\w{4}-){3}\w{4}$/);
@@ -148,7 +150,7 @@ describe('a second factor', () => {
 describe('the break-glass account', () => {
   let password: string;
 
-  it('keeps nothing of an operator who had its name', async () => {
+  it('inherits nothing from an operator who had its name', async () => {
     const { signIn: parts, operators } = web.state;
     await web.addOperator('break-glass', ['auditor']);
     await withApp('break-glass');
@@ -165,7 +167,7 @@ describe('the break-glass account', () => {
     assert.deepEqual([app, identity, recovery], [null, null, []]);
   });
 
-  it('cannot be locked from elsewhere, under whatever name', async () => {
+  it('cannot be locked out remotely, under any spelling of its name', async () => {
     for (const [host, name] of ['break-glass', 'break-glass 127.0.0.1'].entries()) {
       const headers = { 'x-sealgate-request': 'test', 'x-forwarded-for': `192.0.2.${10 + host}` };
       const guess = () => webClient(web.url).mutate('session.signIn', { name, password: 'wrong' }, headers);
@@ -175,8 +177,8 @@ describe('the break-glass account', () => {
   });
 });
 
-describe('what is of the whole gateway', () => {
-  it('has metrics that no operator of one organisation reads, and none who is half signed in', async () => {
+describe('the gateway as a whole', () => {
+  it("has metrics that neither an organisation's operator nor a partly signed-in operator can read", async () => {
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
     const status = async (name: string) =>
@@ -189,7 +191,7 @@ describe('what is of the whole gateway', () => {
     assert.equal((await fetch(`${web.url}/api/v1/openapi.json`)).status, 401);
   });
 
-  it('has a log whose export, with all hashes of passwords, a token must be made for by name', async () => {
+  it('has a log whose export, which contains password hashes, needs a token with that explicit scope', async () => {
     const refused = await byToken('operator/anna', 'logExport/begin', {});
     assert.equal(refused.status, 403);
     assert.match(refused.headers.get('www-authenticate') ?? '', /^Bearer .*error="insufficient_scope"/);

@@ -1,4 +1,7 @@
-/** Alarms by mail where a gateway cannot send them: gateways with folders of their own over one real log, asking each other directly. */
+/**
+ * Alert emails that a gateway cannot send itself. The gateways have separate folders, share one real log, and call each
+ * other directly.
+ */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
@@ -30,7 +33,7 @@ before(async () => {
 });
 after(() => real?.stop());
 
-/** It has the turn for the alarms of the cluster, and there is a channel by mail. */
+/** This gateway is responsible for cluster alerts, and an email channel is configured. */
 async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) {
   const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
@@ -62,7 +65,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   };
 }
 
-it('leave once, from a gateway that is neither stopped nor without its process send', async (t) => {
+it('are sent once, by a gateway that is running and has its send process', async (t) => {
   const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
   const stopped = await gatewayWith(t, ...others);
   for (const one of [stopped, others[0]]) one?.setLevel('stopped');
@@ -77,7 +80,7 @@ it('leave once, from a gateway that is neither stopped nor without its process s
   assert.equal(await stopped.problems(), '');
 });
 
-it('are a failing channel where no gateway can send, and leave as soon as one can', async (t) => {
+it('mark the channel as failing if no gateway can send, and are sent as soon as one can', async (t) => {
   const single = await gatewayWith(t);
   single.setLevel('stopped');
   await single.look();
@@ -89,7 +92,7 @@ it('are a failing channel where no gateway can send, and leave as soon as one ca
   assert.deepEqual([single.queued(), await single.problems()], [1, '']);
 });
 
-it('are taken from another gateway only for the address of a channel', async (t) => {
+it("are accepted from another gateway only for a channel's address", async (t) => {
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
@@ -98,7 +101,7 @@ it('are taken from another gateway only for the address of a channel', async (t)
   );
 });
 
-it('are a failing channel as soon as their mail domain is removed, and until it is back', async (t) => {
+it('mark the channel as failing from when their mail domain is removed until it is added again', async (t) => {
   const { look, problems, queued } = await gatewayWith(t);
   const [people, ours] = [usersService(real.parts), { domain: 'example.org' }];
   await people.removeDomain(ours, real.by('cli'));
@@ -110,7 +113,7 @@ it('are a failing channel as soon as their mail domain is removed, and until it 
   assert.equal(queued(), 1);
 });
 
-it('are not saved anew for each figure that changes while they stand', async (t) => {
+it('are not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
   const watch = createAlertMonitor(parts);
   const saved = async (alarm: Alert): Promise<string> => {

@@ -1,4 +1,4 @@
-/** When alarms are told, and how often: over a real log and `keys`, to a webhook of the test, with a clock that the test moves. */
+/** When and how often alerts are sent, with a real log and `keys`, a test webhook and a fake clock. */
 import assert from 'node:assert/strict';
 import { createHmac, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -48,7 +48,7 @@ const hook = createServer(async (request, response) => {
   response.writeHead(status).end();
 });
 
-/** Of a gateway with a folder of its own; the same name again is a restart. */
+/** Each name gets its own folder; reusing a name simulates a restart. */
 function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): AlertMonitor {
   const { parts } = real;
   return createAlertMonitor({
@@ -64,7 +64,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
 const portOf = (watch: AlertMonitor) => alertsService({ ...real.parts, alarmWatch: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
-/** What the webhook gets from a look after so many minutes. */
+/** What the webhook receives from a poll after this many minutes. */
 async function look(watch: AlertMonitor, minutes: number, ...alarms: Alert[]): Promise<string[]> {
   real.advance(minutes * MINUTE_MS);
   got = [];
@@ -86,7 +86,7 @@ after(async () => {
   await real.stop();
 });
 
-it('tells an alarm once it has held, reminds of it, and tells its end once it has stayed away', async () => {
+it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
   const watch = watchOf();
   assert.deepEqual(
     [await look(watch, 0, stuck), await look(watch, 1), await look(watch, 2, stuck)],
@@ -109,7 +109,7 @@ it('tells an alarm once it has held, reminds of it, and tells its end once it ha
   );
 });
 
-it('tells the urgent at once and together, and nothing again after a restart', async () => {
+it('sends urgent alerts at once and together, and does not repeat them after a restart', async () => {
   const urgent = [stuck, shared].map((alarm) => ({ ...alarm, isUrgent: true }));
   assert.deepEqual(await look(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
   const again = watchOf('a');
@@ -119,7 +119,7 @@ it('tells the urgent at once and together, and nothing again after a restart', a
   );
 });
 
-it('tells no end while it cannot see', async () => {
+it('resolves nothing while its source is unavailable', async () => {
   const watch = watchOf();
   const blind = { ...stuck, code: 'log-unreachable' };
   await look(watch, 0, { ...shared, isUrgent: true });
@@ -129,7 +129,7 @@ it('tells no end while it cannot see', async () => {
   );
 });
 
-it('tells no end of what has only got worse', async () => {
+it('does not resolve an alert that has only escalated', async () => {
   const watch = watchOf();
   const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
   const told = [];
@@ -137,7 +137,7 @@ it('tells no end of what has only got worse', async () => {
   assert.deepEqual(told, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
 });
 
-it('tells an alarm of the cluster from one gateway, and from the next when that one is gone', async () => {
+it('sends a cluster alert from one gateway, and from the next when that one is down', async () => {
   let leader = 'one';
   const [one, two] = ['one', 'two'].map((name) => watchOf(name, { leads: async () => leader === name }));
   for (const watch of [one!, two!]) await look(watch, 0, shared, stuck);
@@ -151,7 +151,7 @@ it('tells an alarm of the cluster from one gateway, and from the next when that 
   ]);
 });
 
-it('shows a channel that fails, and tells it later what it has missed', async () => {
+it('reports a failing channel, and later sends it what it missed', async () => {
   const watch = watchOf();
   const failing = async () => channelAlerts({ ...real.parts, alarmWatch: watch })(0);
   status = 503;
@@ -167,7 +167,7 @@ it('shows a channel that fails, and tells it later what it has missed', async ()
   assert.deepEqual(await failing(), []);
 });
 
-it('keeps address and secret sealed, and the secret from another address', async () => {
+it('stores the address and secret encrypted, and never sends the secret to another address', async () => {
   const watch = watchOf();
   const port = portOf(watch);
   const events = await real.parts.ledger.readStream(ALARM_CHANNELS_STREAM);
@@ -184,7 +184,7 @@ it('keeps address and secret sealed, and the secret from another address', async
   assert.deepEqual([await port.test(channel), got], [{ problem: null }, ['unsigned']]);
 });
 
-it('says what to do about an address that cannot be used', async () => {
+it('suggests a remedy for an unusable address', async () => {
   const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
     portOf(watchOf()).setChannel({ name: 'x', kind, target, least: 'red' }, real.by('cli'));
   await assert.rejects(set('mail', 'it@partner.example'), /one of your mail domains/);

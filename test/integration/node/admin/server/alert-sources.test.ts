@@ -7,7 +7,7 @@ import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
 const failed: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
 
-it('tells of a source of alarms that fails, and still tells what the others say', async () => {
+it('reports a failing alert source, and still returns the alerts of the others', async () => {
   const broken = () => Promise.reject(new Error('no disk'));
   const [unknown, ...rest] = await collectAlerts({ broken, sound: () => [failed] }, 0);
   assert.deepEqual(
@@ -17,7 +17,7 @@ it('tells of a source of alarms that fails, and still tells what the others say'
   assert.deepEqual(rest, [failed]);
 });
 
-it('links every alarm to a page that is there', () => {
+it('links every alert to an existing page', () => {
   const textOf = (pattern: string): string =>
     globSync(pattern)
       .map((file) => readFileSync(file, 'utf8'))
@@ -35,7 +35,7 @@ it('links every alarm to a page that is there', () => {
   );
 });
 
-it('names the owner of a certificate only to whoever may list certificates', async (t) => {
+it("names a certificate's owner only to operators who may list certificates", async (t) => {
   const web = await runningWeb();
   t.after(() => web.dispose());
   const ending = { count: 1, name: 'anna@example.org', endsAtMs: Date.now() };

@@ -1,5 +1,6 @@
 /**
- * The plan for backups over a real log and real keys: what is refused, who has to agree, and where the secret stays.
+ * The backup plan, with a real log and real keys: validation, approval, and storage of the secret.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -37,7 +38,7 @@ let portWith: (allowPrivate: string[]) => BackupService;
 before(async () => {
   stage = await realParts();
   const runner = backupRunner(stage.parts);
-  await runner.stop(); // Only the plan is looked at here.
+  await runner.stop(); // Only the plan is tested here.
   portWith = (allowPrivate) => {
     const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
     return backupService({ ...stage.parts, settings, backups: runner }, () =>
@@ -56,12 +57,12 @@ after(async () => {
 const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.by('sam'));
 const events = () => stage.parts.ledger.readStream(BACKUP_PLAN_STREAM);
 
-describe('the plan for backups', () => {
+describe('the backup plan', () => {
   it('is needed for a backup', async () => {
     await assert.rejects(backups.start(stage.by('sam')), /Set up backups first/);
   });
 
-  it('takes no private key and no key with a typing error, and does not repeat them', async () => {
+  it('rejects a private key and a mistyped key, without echoing them', async () => {
     const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
     for (const key of [first.privateKey, mistyped]) {
       const isSilent = ({ message }: Error): boolean =>
@@ -70,14 +71,14 @@ describe('the plan for backups', () => {
     }
   });
 
-  it('takes no folder that is missing, or that would be lost with the data folder', async () => {
+  it('rejects a folder that is missing or would be lost with the data folder', async () => {
     const at = (path: string) => set({ target: { kind: 'folder', path } });
     await assert.rejects(at(join(folder, 'missing')), /Create the folder/);
     await assert.rejects(at(stage.parts.layout.keys), /is inside the data folder/);
     await assert.rejects(at('backups'), /absolute path/);
   });
 
-  it('is recorded once, with who and why', async () => {
+  it('is recorded once, with the operator and the reason', async () => {
     await set({});
     await set({});
     assert.deepEqual(
@@ -86,7 +87,9 @@ describe('the plan for backups', () => {
     );
   });
 
-  it('keeps the secret of a store sealed, and for that store alone', { skip: NO_S3_SERVER }, async (t) => {
+  it("keeps a store's secret encrypted, and uses it only for that store", {
+    skip: NO_S3_SERVER,
+  }, async (t) => {
     const server = await s3Server();
     t.after(() => server.stop());
     const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
@@ -105,7 +108,7 @@ describe('the plan for backups', () => {
     await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
   });
 
-  it('needs a second person for a new key when the export of a private key does', async () => {
+  it('needs four-eyes approval for a new key whenever a private key export does', async () => {
     const approvals = approvalsService(stage.parts, ACCESS_RULES);
     const acts = ['export-private-key'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
@@ -119,7 +122,7 @@ describe('the plan for backups', () => {
     assert.deepEqual((await backups.state()).plan?.keys, keys);
   });
 
-  it('raises an alarm when it has a schedule and no backup comes', async () => {
+  it('raises an alert if a scheduled backup does not happen', async () => {
     const codesIn = async (hours: number): Promise<string[]> =>
       (await backupAlerts(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
     assert.deepEqual(await codesIn(100), []);
@@ -129,7 +132,7 @@ describe('the plan for backups', () => {
 });
 
 describe('old backups', () => {
-  it('stay if they are the last good ones, however many have failed their test since', async () => {
+  it('are kept if they are the last good ones, however many have failed their test since', async () => {
     const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, folderStore(folder)];
     const nameOn = (day: number): string => backupName(node, day * dayMs);
     const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };

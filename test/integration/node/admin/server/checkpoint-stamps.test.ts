@@ -1,5 +1,6 @@
 /**
- * Time stamps of the log by `openssl ts`: when they are asked for, when not, and what a verifier makes of false ones.
+ * Time stamps on the log, from `openssl ts`: when they are requested, and how the verifier treats forged ones.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -27,7 +28,7 @@ import {
   opensslClock,
 } from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
-const LATER_MS = 61_000; // Three of them stay within what the clocks may differ.
+const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;
 let clock: Clock;
 let parts: RealParts['parts'] & Parameters<typeof checkpointStampJob>[0];
@@ -38,7 +39,7 @@ let asked = 0;
 before(async () => {
   stage = await realParts();
   clock = opensslClock();
-  // Without HTTP, which test/cluster/gateway/erasure-story.test.ts has.
+  // No HTTP here; test/cluster/gateway/erasure-story.test.ts covers that.
   const exchange = async ({ body }: { body: Uint8Array }) => {
     asked += 1;
     return isAway
@@ -64,7 +65,7 @@ async function exported(): Promise<string> {
 }
 
 describe('time stamps of the log', () => {
-  it('need a server, and are made once although two gateways try', async () => {
+  it('need a server, and are made once even if two gateways try', async () => {
     const choose = () => checkpointStampsService(parts).choose({ everyMinutes: 1 }, stage.by('cli'));
     await assert.rejects(choose(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
@@ -77,14 +78,14 @@ describe('time stamps of the log', () => {
     assert.deepEqual(await kinds(), ['Stamped']);
   });
 
-  it('are not made of stamps', async () => {
+  it('are not triggered by earlier stamps', async () => {
     const before = asked;
     stage.advance(LATER_MS);
     await look();
     assert.equal(asked, before);
   });
 
-  it('raise an alarm while they fail, and fill no log meanwhile', async () => {
+  it('raise an alert while they fail, without filling the log', async () => {
     isAway = true;
     await usersService(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
     for (let n = 0; n < 2; n++) {
@@ -97,7 +98,7 @@ describe('time stamps of the log', () => {
     assert.deepEqual([await kinds(), await alarms()], [['Stamped', 'StampFailed', 'Stamped'], []]);
   });
 
-  it('count only below the roots that the auditor gives', async () => {
+  it('are trusted only under the roots that the auditor supplies', async () => {
     const file = await exported();
     const { ok, stamps } = await verifyExport(file, { roots: certificatesInFile(clock.root) });
     assert.deepEqual([ok, stamps.count, stamps.areTrusted], [true, 2, true]);
@@ -109,7 +110,7 @@ describe('time stamps of the log', () => {
     assert.match(secondVerifier(file, join(clock.folder, 'stranger.pem')).out, /OpenSSL does not accept/);
   });
 
-  it('cannot be moved to another head by whoever has the key of the gateway', async () => {
+  it("cannot be moved to another head, even with the gateway's key", async () => {
     const { ledger } = parts;
     const old = JSON.parse(Buffer.from((await ledger.readStream(STAMPS_STREAM))[0]!.payload).toString());
     const { position, hash } = await ledger.head();

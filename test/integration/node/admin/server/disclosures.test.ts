@@ -1,5 +1,6 @@
 /**
- * Whoever sees a secret or takes data out leaves an event: also the auditor, and also while the log takes no changes.
+ * Viewing a secret or exporting data is always recorded, even for the auditor and even while the log is read-only.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -24,7 +25,7 @@ describe('declared disclosures', () => {
       if (storesResponse) assert.equal(discloses, 'nothing', name);
   });
 
-  it('name kinds of events that exist', () => {
+  it('name existing event types', () => {
     for (const { name, discloses } of ADMIN_PROCEDURES)
       if (typeof discloses === 'object' && 'recordedAs' in discloses)
         assert.ok(formatOf({ kind: discloses.recordedAs, schema: 1 }), name);
@@ -40,7 +41,7 @@ describe('a disclosure', () => {
   });
   after(() => running.dispose());
 
-  /** The real procedures and the real log, around ports that only answer. */
+  /** The real procedures and the real log, with stubbed services. */
   function operator(disclose: AdminServices['disclose']) {
     const words = async ({ name }: { name: string }) =>
       name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
@@ -62,7 +63,7 @@ describe('a disclosure', () => {
     (said, by) =>
       recordDisclosure({ ledger: log, layout: running.layout }, said, by);
 
-  it('does not raise the format of the log, and is recorded when a change has done so', async () => {
+  it('does not raise the log format, and is recorded once another change has raised it', async () => {
     const ports = { ledger, layout: running.layout };
     const meta = () => ({ requestId: randomUUID(), actor: 'cli', reason: '', atMs: Date.now() });
     const before = await ledger.head();
@@ -75,7 +76,7 @@ describe('a disclosure', () => {
     assert.equal((await ledger.readStream('disclosure/cluster.token')).length, 1);
   });
 
-  it('is an event with who and what, without the secret, and only when something was given', async () => {
+  it('is recorded with the operator and the subject, without the secret, and only if something was disclosed', async () => {
     await assert.rejects(operator(into(ledger)).cloud.words({ name: 'unknown' }));
     await operator(into(ledger)).cloud.words({ name: 'tenant' });
     const events = await ledger.readStream('disclosure/cloud.words');
@@ -87,12 +88,12 @@ describe('a disclosure', () => {
     assert.deepEqual(said, { about: 'tenant', what: 'cloud.words' });
   });
 
-  it('is not made when it can be recorded nowhere', async () => {
+  it('is refused if it cannot be recorded anywhere', async () => {
     const full = () => Promise.reject(new Error('the disk is full'));
     await assert.rejects(operator(full).cloud.words({ name: 'tenant' }), /disk is full/);
   });
 
-  it('is made while the log takes no changes, and recorded once when it does', async () => {
+  it('is allowed while the log is read-only, and recorded once when it is writable again', async () => {
     const stopped = { ...ledger, status: async () => ({ ...(await ledger.status()), writable: false }) };
     const answerLost: DisclosurePorts['ledger'] = {
       ...ledger,

@@ -1,5 +1,6 @@
 /**
- * Keys of a whole mail domain over the years: renewed by themselves or by an operator, retired; all of them go on opening mail.
+ * Domain keys over the years: renewed automatically or by an operator, and retired. All of them continue to decrypt.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -32,14 +33,14 @@ after(() => stage?.stop());
 const inUse = async (): Promise<string[]> =>
   (await port.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
 
-/** How many certificates and OpenPGP keys open her mail. */
+/** How many certificates and OpenPGP keys decrypt her mail. */
 const opening = (): [number, number] => {
   const { models } = stage.parts;
   return [decryptCertificates(models, CAROL).length, decryptOpenPgpKeys(models, CAROL).length];
 };
 
 describe('the keys of a mail domain', () => {
-  it('are one certificate and one OpenPGP key, certified by that of the company', async () => {
+  it('are one certificate and one OpenPGP key, certified by the company key', async () => {
     assert.deepEqual(await port.list(), { company: null, domains: [{ domain, keys: [] }] });
     const made = [
       ...(await port.renew({ domain, technology: 'smime' }, stage.by('cli'))),
@@ -51,7 +52,7 @@ describe('the keys of a mail domain', () => {
     assert.deepEqual(opening(), [1, 1]);
   });
 
-  it('are replaced by an operator, and the old ones still open mail', async () => {
+  it('can be replaced by an operator, and the old ones still decrypt', async () => {
     const [certificate, key] = await inUse();
     stage.advance(DAY_MS);
     await port.renew({ domain, technology: 'smime' }, stage.by('cli'));
@@ -62,7 +63,7 @@ describe('the keys of a mail domain', () => {
     assert.deepEqual(opening(), [2, 1]);
   });
 
-  it('end before the certificate does: a new one is made by itself in the last month', async () => {
+  it('are renewed automatically in the last month before the certificate expires', async () => {
     const { parts } = stage;
     const renew = () =>
       renewPeople(parts, parts.authority, parts.models, metaOf(stage.by('cli')), assert.fail);
@@ -75,12 +76,12 @@ describe('the keys of a mail domain', () => {
     assert.deepEqual(opening(), [3, 1]);
   });
 
-  it('sign no more once they are retired, but open mail, and are found for who left', async () => {
+  it("stop signing when retired, but still decrypt, and are found when recovering a former user's keys", async () => {
     const { models, nowMs } = stage.parts;
     const signing = { models, nowMs, provision: async () => {} };
     const certificates = certificatesService(stage.parts);
     const dora = 'dora@example.org';
-    // As domain keys were made before they had a page of their own.
+    // The way domain keys were created before they had their own page.
     for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.by('cli'));
     for (const technology of ['smime', 'openpgp'] as const)
       await certificates.createKeys({ address: dora, technology }, stage.by('cli'));

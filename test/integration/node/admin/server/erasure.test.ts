@@ -1,5 +1,7 @@
 /**
- * What an erasure takes and what it must leave, over a real log and real keys. The story is in test/cluster/gateway/erasure-story.test.ts.
+ * What an erasure removes and what it must keep, with a real log and real keys.
+ * test/cluster/gateway/erasure-story.test.ts has the full scenario.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -23,7 +25,7 @@ let stage: RealParts;
 let parts: Parameters<typeof erasureService>[0];
 let erasure: ErasureService;
 let certificates: CertificatesService;
-/** No mail flows here: this stands for the queues. */
+/** Stands in for the queues; no mail flows here. */
 let held: { sender: string; recipients: string[] }[] = [];
 
 before(async () => {
@@ -55,7 +57,7 @@ const bring = (bytes: Uint8Array) =>
 const remainsOf = async (address: string): Promise<string[]> =>
   (await erasure.preview({ address })).remains.map(({ kind }) => kind);
 
-/** Gives its id. `names`: as OpenSSL writes further ones. */
+/** Returns its ID. `names`: additional names, in OpenSSL syntax. */
 async function partnerCertificate(address: string, names = ''): Promise<string> {
   const partner = opensslPartner(address + names);
   await bring(partner.certificate);
@@ -64,7 +66,7 @@ async function partnerCertificate(address: string, names = ''): Promise<string> 
 }
 
 describe('an erasure', () => {
-  it('takes OpenPGP keys, rows of lists and deputies; the keys sign nothing afterwards', async () => {
+  it('removes OpenPGP keys, list rows and delegations, and the keys no longer sign', async () => {
     const olga = 'olga@example.org';
     const { models, keys, nowMs } = parts;
     for (const address of [olga, 'otto@example.org'])
@@ -97,7 +99,7 @@ describe('an erasure', () => {
     assert.equal(models.people.mayHaveSeat(olga), false, 'no mail brings her back');
   });
 
-  it('leaves a certificate that is distrusted, and one that another address needs until that is erased', async () => {
+  it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
     const [pia, alias] = ['pia@partner.example', 'p.alias@partner.example'];
     const blocked = await partnerCertificate(pia);
     await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.by('cli'));
@@ -121,7 +123,7 @@ describe('an erasure', () => {
     assert.deepEqual(ids(), [blocked]);
   });
 
-  it('can take a certificate that names two addresses and nothing else is held', async () => {
+  it('can remove a certificate for two addresses when nothing else is held about them', async () => {
     const [one, two] = ['one@partner.example', 'two@partner.example'];
     await partnerCertificate(one, `,email:${two}`);
     await erase(one);
@@ -130,7 +132,7 @@ describe('an erasure', () => {
     assert.equal(parts.models.certificates.ofAddress(one).length, 0);
   });
 
-  it('waits for mail that waits, unless that is confirmed, too', async () => {
+  it('waits for undelivered messages, unless that is overridden', async () => {
     const wim = 'wim@partner.example';
     await partnerCertificate(wim);
     held = [
@@ -143,7 +145,7 @@ describe('an erasure', () => {
     assert.match(await erasure.proof({ address: wim, position: null }), /are not deleted \(1 found\)/);
   });
 
-  it('that broke off is finished later, with the data key of an imported key', async () => {
+  it('is completed after an interruption, including the data key of an imported key', async () => {
     const ida = 'ida@example.org';
     const gnupg = gnupgPartner(ida);
     await bring(gnupg.run(['--export-secret-keys']));
@@ -169,7 +171,7 @@ describe('an erasure', () => {
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
   });
 
-  it('needs a second person where that is demanded', async () => {
+  it('needs four-eyes approval if that is required', async () => {
     const zoe = 'zoe@partner.example';
     await partnerCertificate(zoe);
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');

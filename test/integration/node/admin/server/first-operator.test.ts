@@ -25,7 +25,7 @@ describe('a new gateway', () => {
   });
   after(() => running.dispose());
 
-  it('gets one administrator whose password is in no event', async () => {
+  it('gets one administrator, whose password appears in no event', async () => {
     const first = await ensureFirstOperator(ledger, { mustChange: true });
     assert.ok(first);
     assert.equal(first.name, 'admin');

@@ -1,4 +1,7 @@
-/** The daily mail about held mails, with a real log: once a day by one of several gateways, and none when nothing is held. */
+/**
+ * The daily quarantine digest, with a real log: one of several gateways sends it once a day, and only if the quarantine
+ * is not empty.
+ */
 import assert from 'node:assert/strict';
 import type { KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -24,7 +27,7 @@ import { type RealParts, realParts } from '../../../../support/node/admin/server
 const DAY_MS = 86_400_000;
 const settings = { time: '00:00', zone: 'UTC', to: ['olga@example.org'] };
 
-describe('the daily mail about held mails', () => {
+describe('the daily quarantine digest', () => {
   let real: RealParts;
   let key: KeyObject;
   let rows: HeldRow[] = [];
@@ -60,12 +63,12 @@ describe('the daily mail about held mails', () => {
   });
   after(() => real?.stop());
 
-  it('goes to nobody outside', async () => {
+  it('cannot be sent to an external address', async () => {
     const strangers = { ...settings, to: ['eve@partner.example'] };
     await assert.rejects(digestService(real.parts).setDigest(strangers, real.by('cli')), /mail domains/);
   });
 
-  it('is sent by one of two gateways, once a day, and not when nothing is held', async () => {
+  it('is sent by one of two gateways, once a day, and not if the quarantine is empty', async () => {
     const gateways = ['gateway-1', 'gateway-2'].map((node) => digestJob(parts(node)));
     const bothLook = (): Promise<unknown> => Promise.all(gateways.map((look) => look()));
     rows = [heldRow('anna@example.org')];

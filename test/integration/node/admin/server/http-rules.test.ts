@@ -1,4 +1,4 @@
-/** What holds for every request and answer of the management, as docs/security/asvs.tsv tells it. */
+/** Rules for every request and response of the admin API, as stated in docs/security/asvs.tsv. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -22,7 +22,7 @@ before(async () => {
 });
 after(() => web.dispose());
 
-/** What `fetch` refuses to send. */
+/** For requests that `fetch` refuses to send. */
 function raw(lines: string): Promise<string> {
   const { hostname, port } = new URL(web.url);
   const socket = connect(Number(port), hostname);
@@ -32,8 +32,8 @@ function raw(lines: string): Promise<string> {
 
 const lastLine = (of: RunningWeb, msg: string) => of.lines.findLast((line) => line.msg === msg) ?? {};
 
-describe('every answer', () => {
-  it('has its type and the protecting header fields, and is no redirect', async () => {
+describe('every response', () => {
+  it('has a content type and the security headers, and is not a redirect', async () => {
     const secret = ['/trpc/people.domains', '/trpc/no.such', '/api/v1/people/list', '/log-export/none'];
     for (const path of [...secret, '/healthz', '/readyz', '/metrics', '/nothing.js']) {
       const { headers } = await fetch(web.url + path, {
@@ -52,7 +52,7 @@ describe('every answer', () => {
     }
   });
 
-  it('to a missing or wrong token is that of RFC 6750', async () => {
+  it('to a missing or wrong token follows RFC 6750', async () => {
     const challenge = async (headers: Record<string, string>) =>
       (await fetch(`${web.url}/api/v1/people/list`, { method: 'POST', headers })).headers.get(
         'www-authenticate',
@@ -66,7 +66,7 @@ describe('every answer', () => {
 });
 
 describe('a request', () => {
-  it('changes nothing by GET, and is refused with TRACE or with two lengths', async () => {
+  it('changes nothing with GET, and is rejected if it uses TRACE or has two lengths', async () => {
     assert.equal((await anna.query('people.enroll', { address: 'eve@example.org', name: '' })).status, 405);
     assert.match(await raw('TRACE / HTTP/1.1\n\n'), /^HTTP\/1.1 40[45]/);
     const twice =
@@ -74,7 +74,7 @@ describe('a request', () => {
     assert.match(await raw(twice), /^HTTP\/1.1 400/);
   });
 
-  it('is refused with a field too many, of another type, or for a prototype', async () => {
+  it('is rejected if it has an unknown field, a field of the wrong type, or a prototype key', async () => {
     const eve = { address: 'eve@example.org', name: '' };
     const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
     for (const more of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
@@ -84,7 +84,7 @@ describe('a request', () => {
     assert.ok(!('isPolluted' in {}));
   });
 
-  it('that is refused is logged with who, what, from where and when', async () => {
+  it('is logged when rejected, with the caller, action, source and time', async () => {
     await anna.query('operators.list');
     const { actor, procedure, address, time } = lastLine(web, 'call refused');
     assert.deepEqual([actor, procedure], ['operator/anna', 'operators.list']);
@@ -103,13 +103,13 @@ describe('a proxy', () => {
     return { cookie: headers.get('set-cookie') ?? '', address: lastLine(at, 'signed in').address };
   };
 
-  it('is not believed unless it is named', async () => {
+  it('is not trusted unless it is configured', async () => {
     const { cookie, address } = await signIn(web);
     assert.match(cookie, /^sealgate=/);
     assert.match(String(address), /127\.0\.0\.1|::1/);
   });
 
-  it('that ends TLS gets a cookie that never travels in clear', async (t) => {
+  it('that terminates TLS gets a cookie that is never sent unencrypted', async (t) => {
     const behind = await runningWeb({ trustedProxies: ['loopback'] });
     t.after(() => behind.dispose());
     await behind.addOperator('anna', ['auditor']);

@@ -1,4 +1,4 @@
-/** What is done to a machine, against a real log: uploaded files, acts while the log takes no changes, levels that end. */
+/** Host actions, with a real log: certificate uploads, actions while the log is read-only, and temporary log levels. */
 
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
@@ -25,7 +25,7 @@ import { type ServerFiles, serverFiles } from '../../../../support/node/admin/se
 
 const DAY_MS = 86_400_000;
 
-describe('uploaded files for a server', () => {
+describe('uploaded server certificate files', () => {
   let files: ServerFiles;
   before(() => {
     files = serverFiles();
@@ -34,7 +34,7 @@ describe('uploaded files for a server', () => {
   const pemOf = (names: string, password = '', atMs = Date.now()): string =>
     identityIn(names.split(' ').map(files.read), password, null, atMs).pem;
 
-  it('give certificate, chain without the root, and key, in whatever form and order', () => {
+  it('yield the certificate, the chain without the root, and the key, in any format and order', () => {
     const wanted = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
     assert.equal(pemOf('root.pem server.key middle.pem ending.pem server.pem'), wanted);
     assert.equal(pemOf('chain.p7b locked.key server.cer', 'geheim'), wanted);
@@ -43,7 +43,7 @@ describe('uploaded files for a server', () => {
     assert.equal(identityIn(['server.pem', 'middle.pem'].map(files.read), '', inUse, Date.now()).pem, wanted);
   });
 
-  it('are refused with what is wrong', () => {
+  it('are rejected with a specific reason', () => {
     assert.throws(() => pemOf('server.pem root.key'), /does not match/);
     assert.throws(() => pemOf('server.pem'), /key of this certificate is missing/);
     assert.throws(() => pemOf('server.key'), /no certificate/);
@@ -62,7 +62,7 @@ describe('a machine', () => {
   });
   after(() => real.stop());
 
-  it('is stopped while the log takes no changes, which gets who and why later, once', async () => {
+  it('can be stopped while the log is read-only, and the action is recorded later, once', async () => {
     const { parts } = real;
     const append = () => Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }));
     await runHostAction(
@@ -83,16 +83,16 @@ describe('a machine', () => {
     assert.deepEqual(await alarms(), ['gateway-stopped']);
   });
 
-  it('says what to do where each process is a unit of its own', async () => {
+  it('says what to do if each process is a separate service', async () => {
     await assert.rejects(
       runHostAction(real.parts, { act: 'restart', process: 'send' }, real.by('sam')),
       /"sealgate run send"/,
     );
   });
 
-  it('is seen and drained from another gateway, which tells a refusal and a silence', async () => {
+  it('can be inspected and drained from another gateway, which reports refusals and timeouts', async () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
-    // Two ports on one log; `peer` only carries their questions.
+    // Two services on one log; `peer` only relays their calls.
     const gateway = (node: string): ReturnType<typeof systemService> => {
       const layout = layoutOf(join(real.parts.layout.root, node));
       mkdirSync(layout.cluster, { recursive: true });
@@ -123,7 +123,7 @@ describe('a machine', () => {
     assert.equal(b.answer({ ask: 'held' }), null);
   });
 
-  it('goes back to its usual log level by itself', async (test) => {
+  it('reverts to its configured log level automatically', async (test) => {
     const log = pino({ level: 'warn' }, { write() {} });
     writeLogLevel(real.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
     followLogLevel({ layout: real.parts.layout, log });
@@ -136,7 +136,7 @@ describe('a machine', () => {
     );
   });
 
-  it('keeps an address that mail is accepted on', async () => {
+  it('refuses to remove an address on which it accepts mail', async () => {
     const { parts } = real;
     const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
     const keeper = {

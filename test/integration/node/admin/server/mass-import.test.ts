@@ -1,4 +1,4 @@
-/** A ZIP as people make it: folders, odd names, passwords, junk of their systems, and a bomb. Over a real log and real keys. */
+/** Real-world ZIP files: folders, odd names, passwords, operating system clutter, and a ZIP bomb. With a real log and real keys. */
 import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ async function run(bytes: Buffer, passwords = '', port = imports, look = false):
   const by = stage.by('anna');
   const half = bytes.length >> 1;
   await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
-  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // The answer was lost: sent again.
+  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // Sent again, as if the response had been lost.
   const { receivedBytes } = await port.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
   assert.equal(receivedBytes, bytes.length);
   await port.start({ id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look }, by);
@@ -55,8 +55,8 @@ async function run(bytes: Buffer, passwords = '', port = imports, look = false):
   return state();
 }
 
-describe('a mass import', () => {
-  it('takes folders, a ZIP in the ZIP and odd names, and leaves out what systems add', async () => {
+describe('a bulk import', () => {
+  it('handles folders, a nested ZIP file and odd names, and skips operating system clutter', async () => {
     const bytes = await zip({
       'sales/bob.cer': partner('bob@partner.example'),
       'Büro/Jörg.der': partner('joerg@partner.example'),
@@ -80,7 +80,7 @@ describe('a mass import', () => {
     );
   });
 
-  it('shows the fingerprints and records nothing when it only looks', async () => {
+  it('shows the fingerprints and records nothing in a preview', async () => {
     const der = partner('lea@partner.example');
     const bytes = await zip({ 'lea.cer': der });
     const head = await stage.parts.ledger.head();
@@ -93,7 +93,7 @@ describe('a mass import', () => {
     assert.equal((await run(bytes)).counts.imported, 1);
   });
 
-  it('goes on where it was when the same file is given after a restart, and refused files get another try', async () => {
+  it('resumes when the same file is uploaded after a restart, and retries rejected files', async () => {
     const names = ['first', 'second', 'third'].map((name) => `${name}@resumed.example`);
     const files = names.map((name) => [`${name}.cer`, partner(name)] as const);
     const bytes = await zip(Object.fromEntries([...files, ['broken.cer', Buffer.from('hello')]]));
@@ -102,7 +102,7 @@ describe('a mass import', () => {
     const entry = { what: 'certificate', outcome: 'imported', note: '', id: null } as const;
     journal.add(0, [{ ...entry, file: 'first@resumed.example.cer', name: 'as told before' }]);
     journal.add(3, [{ ...entry, file: 'broken.cer', name: 'broken', outcome: 'refused' }]);
-    appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // A crash cut it off.
+    appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // Truncated by a crash.
     const restarted = importsService(stage.parts);
     assert.deepEqual(
       (await restarted.unfinished()).map((one) => [one.fileName, one.files]),
@@ -114,14 +114,14 @@ describe('a mass import', () => {
     assert.deepEqual(await restarted.unfinished(), []);
   });
 
-  it('breaks off in words where its journal cannot be written, and the next one runs', async () => {
+  it('stops with an explanation if its journal cannot be written, and the next import runs', async () => {
     const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
     const port = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
     for (const _ of [1, 2])
       assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /was interrupted/);
   });
 
-  it('opens each private key with its own password of the table', async () => {
+  it('decrypts each private key with its own password from the table', async () => {
     const certificates = certificatesService(stage.parts);
     const files: Record<string, Uint8Array> = {};
     for (const name of ['dora', 'emil']) {
@@ -143,7 +143,7 @@ describe('a mass import', () => {
     assert.match(noteOn((await run(await zip(files))).entries), /Enter its password/);
   });
 
-  it('refuses a bomb, and a damaged ZIP, and says so', async () => {
+  it('rejects a ZIP bomb and a damaged ZIP file, with an explanation', async () => {
     const bomb = await zip({ 'bomb.cer': Buffer.alloc(11 * 1024 * 1024) });
     assert.ok(bomb.length < 100_000);
     const problems = async (bytes: Uint8Array): Promise<string[]> => {

@@ -1,4 +1,4 @@
-/** Permissions and custom roles: what they consist of, and their life in a real log. */
+/** Permissions and custom roles: their definitions, and their life cycle in a real log. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -26,7 +26,7 @@ describe('permissions', () => {
     );
   });
 
-  it('have all that an auditor sees, and to see changes nothing', () => {
+  it('cover everything that an auditor sees, and read permissions change nothing', () => {
     const seen = permitted(PERMISSIONS.filter(({ role }) => role === null).map(({ name }) => name));
     const missing = names.filter(
       (name) => mayCall(name, ['auditor']) && !seen.has(name) && !name.startsWith('approvals.'),
@@ -35,7 +35,7 @@ describe('permissions', () => {
     assert.deepEqual(changes(seen), []);
   });
 
-  it('make up what each of the five operators changes', () => {
+  it('cover the changes that each of the five built-in operator roles can make', () => {
     for (const role of ROLES.filter((one) => one.endsWith('-operator'))) {
       const own = PERMISSIONS.filter((one) => one.role === role).map(({ name }) => name);
       assert.deepEqual(
@@ -55,7 +55,7 @@ describe('permissions', () => {
     );
   });
 
-  it('stand in the docs as the gateway has them', () => {
+  it('are documented exactly as the gateway defines them', () => {
     assert.equal(
       readFileSync(MATRIX_FILE, 'utf8'),
       roleMatrix(),
@@ -71,7 +71,7 @@ describe('a custom role', () => {
   });
   after(() => stage?.stop());
 
-  it('gives and takes with its permissions, within the organisation, and stays while somebody has it', async () => {
+  it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
     const [roles, operators] = [rolesService(stage.parts), operatorsService(stage.parts)];
     const by = () => stage.by('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());

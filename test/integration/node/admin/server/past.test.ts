@@ -1,4 +1,4 @@
-/** Time travel without a gateway: which procedures answer for the past, its clock and scope, what it cannot touch, and what is kept. */
+/** Viewing past state, without a gateway: which procedures support it, its clock and scope, its isolation, and caching. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -24,7 +24,7 @@ const YEAR_MS = 365 * 86_400_000;
 const ALL = { search: '', page: 0, pageRows: 50 };
 const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
 
-describe('procedures at a past moment', () => {
+describe('procedures at a past time', () => {
   it('allows no change in the past', () => {
     assert.deepEqual(
       procedureNames(({ changes, past }) => changes && past !== false),
@@ -32,7 +32,7 @@ describe('procedures at a past moment', () => {
     );
   });
 
-  it('refuses every change and all that is not in the log, and whoever may not look at the past', async () => {
+  it('refuses all changes, all data that is not in the log, and operators who may not view the past', async () => {
     const web = await runningWeb();
     after(() => web.dispose());
     const headersOf = async (id: string, role: 'administrator' | 'user-operator') => {
@@ -59,7 +59,7 @@ describe('procedures at a past moment', () => {
   });
 });
 
-describe('the ports of a past moment', () => {
+describe('the services for a past time', () => {
   let real: RealParts;
   let past: ReturnType<typeof pastService>;
   let position: string;
@@ -96,7 +96,7 @@ describe('the ports of a past moment', () => {
     await real.stop();
   });
 
-  it('judge certificates by the clock of that moment', async () => {
+  it('validate certificates as of that time', async () => {
     real.advance(40 * YEAR_MS);
     const usable = (at: string) =>
       past.visit(at, null, async ({ services: ports }) => {
@@ -108,7 +108,7 @@ describe('the ports of a past moment', () => {
     real.advance(-40 * YEAR_MS);
   });
 
-  it('can neither write nor use a key, whatever they are asked', async () => {
+  it('can never write or use a key', async () => {
     const head = (await real.parts.ledger.head()).position;
     await past.visit(position, null, async ({ services: ports }) => {
       await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, real.by('cli')), {
@@ -122,7 +122,7 @@ describe('the ports of a past moment', () => {
     assert.equal((await real.parts.ledger.head()).position, head);
   });
 
-  it('show an organisation what was its own then and is its own today', async () => {
+  it('show an organisation only what it owned then and still owns', async () => {
     const seenBy = (name: string) =>
       past.visit(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
@@ -134,7 +134,7 @@ describe('the ports of a past moment', () => {
   });
 });
 
-describe('folds that are kept', () => {
+describe('cached folds', () => {
   function counted() {
     const happened: string[] = [];
     const fold =
@@ -148,7 +148,7 @@ describe('folds that are kept', () => {
     return { happened, fold };
   }
 
-  it('are few: the one that was used longest ago goes, and never one that is in use', async () => {
+  it('are limited: the least recently used is evicted, but never one that is in use', async () => {
     const { happened, fold } = counted();
     const folds = new FoldCache<string>(2);
     const held = Promise.withResolvers<void>();
@@ -164,7 +164,7 @@ describe('folds that are kept', () => {
     assert.deepEqual(happened.slice(4), ['drop a', 'fold d', 'drop c', 'drop d']);
   });
 
-  it('tell how far a long one is, and try one that failed again', async () => {
+  it('report the progress of a long fold, and retry a failed one', async () => {
     const { fold } = counted();
     const folds = new FoldCache<string>(1);
     await assert.rejects(

@@ -1,4 +1,4 @@
-/** The procedures of the management: who may call them, what they refuse, what they record. */
+/** The procedures of the admin API: who may call them, what they reject, and what they record. */
 import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
@@ -21,15 +21,15 @@ describe('roles', () => {
     assert.deepEqual(names.sort(), procedureNames(({ access, scope }) => access && scope).sort());
   });
 
-  it('lets the auditor see and change nothing', () => {
+  it('lets the auditor read but change nothing', () => {
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
       const { changes } = procedureOf(name)._def.meta!;
       assert.equal(mayCall(name, ['auditor']), !changes, name);
     }
   });
 
-  it('gives each change to one role beside the administrator at most', () => {
-    // Each role is the second person for its own acts only.
+  it('allows each change to at most one role besides the administrator', () => {
+    // A role can approve only its own actions.
     const own = names.filter((n) => !/^(session|approvals)\./.test(n));
     for (const name of own.filter((n) => procedureOf(n)._def.meta!.changes)) {
       const able = ROLES.filter((role) => mayCall(name, [role]));
@@ -38,7 +38,7 @@ describe('roles', () => {
     }
   });
 
-  it('opens nothing but the sign-in to strangers', () => {
+  it('allows only sign-in without authentication', () => {
     const open = procedureNames(({ access }) => access === 'public');
     assert.deepEqual(
       open.sort(),
@@ -57,7 +57,7 @@ function procedureOf(name: string): KnownProcedure {
   return found;
 }
 
-describe('the running management', () => {
+describe('the running admin API', () => {
   let web: RunningWeb;
   let admin: WebClient;
   before(async () => {
@@ -77,14 +77,14 @@ describe('the running management', () => {
       await client.signIn(role, PASSWORD);
       for (const name of names.filter((n) => !n.startsWith('session.'))) {
         const isMutation = procedureOf(name)._def.type === 'mutation';
-        // An empty input is refused by its shape, after the roles were asked.
+        // An empty input fails validation, which runs after the role check.
         const answer = isMutation ? await client.mutate(name, {}) : await client.query(name, { none: 1 });
         assert.equal(answer.status === 403, !mayCall(name, [role]), `${role} ${name}: ${answer.status}`);
       }
     }
   });
 
-  it('closes to operators of one organisation whatever does not know organisations', async () => {
+  it("denies an organisation's operators every procedure that is not scoped by organisation", async () => {
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     const client = webClient(web.url);
     await client.signIn('town', PASSWORD);
@@ -99,7 +99,7 @@ describe('the running management', () => {
       );
       if (answer.status !== 403) open.push(name.slice(0, name.indexOf('.')));
     }
-    // A new topic is closed until somebody has made it show one organisation only (node/admin/features/access/organisations/).
+    // A new topic is denied until it is scoped to one organisation (node/admin/features/access/organisations/).
     const topics = [
       'audit',
       'certificates',
@@ -115,13 +115,13 @@ describe('the running management', () => {
     ];
     assert.deepEqual([...new Set(open)].sort(), topics);
     assert.equal(mayCall('people.addDomain', ['administrator'], 'town'), false);
-    // Names for rules are those of its own people; the lists are those of all organisations.
+    // The attribute names for rules come from its own users; the lists span all organisations.
     for (const closed of ['lists', 'about', 'preview', 'import', 'remove', 'seats', 'limitSeats'])
       assert.equal(mayCall(`directory.${closed}`, ['administrator'], 'town'), false);
     assert.equal(mayCall('operators.setScope', ['administrator'], 'town'), false);
   });
 
-  it('puts who and why into a command', async () => {
+  it('adds the operator and the reason to a command', async () => {
     const carl = webClient(web.url);
     await carl.signIn('carl', PASSWORD);
     const id = `smime/${'3c'.repeat(32)}`;
@@ -136,7 +136,7 @@ describe('the running management', () => {
     assert.match(by.requestId, /^[0-9a-f-]{36}$/);
   });
 
-  it('takes no line breaks into what ends in events and headers', async () => {
+  it('rejects line breaks in values that end up in events and headers', async () => {
     const before = web.state.commands.length;
     for (const reason of ['one\r\ntwo', 'one\ntwo', 'nul\0', 'line\u2028separator']) {
       assert.equal(
@@ -149,7 +149,7 @@ describe('the running management', () => {
     assert.equal(web.state.commands.length, before);
   });
 
-  it('tells a refusal by its word and hides a fault', async () => {
+  it('reports a refusal by its code, and hides internal errors', async () => {
     const twice = await admin.mutate('people.addDomain', { domain: 'example.org' });
     assert.equal(twice.status, 409);
     assert.equal(twice.error?.data.refusal, 'already-known');
@@ -163,7 +163,7 @@ describe('the running management', () => {
     Object.defineProperty(web.state, 'domains', { value: new Set(['example.org']), configurable: true });
   });
 
-  it('refuses requests that another site sends', async () => {
+  it('rejects cross-site requests', async () => {
     const input = { address: 'eve@example.org', name: '' };
     assert.equal((await admin.mutate('people.enroll', input, {})).status, 403, 'no header of ours');
     const foreign = { 'x-sealgate-request': 'x', 'sec-fetch-site': 'cross-site' };
@@ -184,7 +184,7 @@ describe('the running management', () => {
     assert.equal(imported.status, 200);
   });
 
-  it('asks for the password of a file and reports each entry', async () => {
+  it("asks for a file's password and reports each entry", async () => {
     const file = { fileName: 'keys.p12', base64: 'AAAA' };
     const asked = await admin.mutate('certificates.import', file);
     assert.equal(asked.error?.data.refusal, 'wrong-password');
@@ -192,7 +192,7 @@ describe('the running management', () => {
     assert.equal((data as { entries: unknown[] }).entries.length, 2);
   });
 
-  it('names the line of a mistake in the rules', async () => {
+  it('gives the line of an error in the rules', async () => {
     const source = [
       'version: 1',
       'rules:',
@@ -209,7 +209,7 @@ describe('the running management', () => {
     assert.ok((broken.data as { problems: unknown[] }).problems.length > 0);
   });
 
-  it('saves, publishes and refuses what someone else changed meanwhile', async () => {
+  it('saves and publishes, and rejects a concurrent change', async () => {
     const { data } = await admin.query('policy.state');
     const { published, version } = data as { published: { book: { rules: unknown[] } }; version: number };
     const book = { ...published.book, rules: published.book.rules.slice(1) };
@@ -221,7 +221,7 @@ describe('the running management', () => {
     assert.equal(web.state.published.rules.length, book.rules.length);
   });
 
-  it('shows a new operator’s password once, and makes it be changed', async () => {
+  it('shows a new operator’s password once, and requires it to be changed', async () => {
     const created = await admin.mutate('operators.create', { id: 'nora', name: 'Nora', roles: ['auditor'] });
     const { password } = created.data as { password: string };
     assert.match(password, /^[a-z2-9]{4}(-[a-z2-9]{4}){4}$/);

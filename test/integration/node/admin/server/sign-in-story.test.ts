@@ -1,5 +1,6 @@
 /**
- * Sessions and second factors on two gateways with one log.
+ * Sessions and two-factor authentication on two gateways that share one log.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -35,7 +36,7 @@ async function signedIn(name: string): Promise<Browser> {
 }
 
 describe('a session', () => {
-  it('outlasts a restart, and leaves a log that an older version reads as it is', async () => {
+  it('survives a restart, and leaves the log readable by an older version', async () => {
     const before = (await events()).length;
     const otto = await signedIn('otto');
     await two.restart('a');
@@ -45,7 +46,7 @@ describe('a session', () => {
     await two.all.a.port.setPolicy({ confirmDangerous: true }, cli());
   });
 
-  it('holds on every gateway, is no event for each request, and ends everywhere', async () => {
+  it('is valid on every gateway, records no event per request, and ends everywhere', async () => {
     const otto = await signedIn('otto');
     const before = await events();
     assert.deepEqual([before.at(-1)?.kind, before.at(-1)?.actor], ['OperatorSignedIn', 'operator/otto']);
@@ -73,7 +74,7 @@ describe('a session', () => {
     assert.equal(await otto.isIn('b'), false);
   });
 
-  it('is seen and ended by its operator and by an administrator, and by nobody else', async () => {
+  it('can be listed and ended only by its operator and by an administrator', async () => {
     const [otto, other, anna] = [await signedIn('otto'), await signedIn('otto'), await signedIn('anna')];
     const own: { id: string; isThis: boolean }[] = await otto.call('b', 'session.list');
     assert.equal(own.length, 2);
@@ -86,7 +87,7 @@ describe('a session', () => {
     assert.equal(await otto.isIn('a'), false);
   });
 
-  it('must be confirmed before what is dangerous, where the policy says so', async () => {
+  it('needs re-authentication before dangerous actions if the policy requires it', async () => {
     const anna = await signedIn('anna');
     const enable = () =>
       anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });
@@ -114,7 +115,7 @@ describe('an authenticator app', () => {
     return totpCode(secret, Math.floor(two.clock.nowMs / STEP_MS));
   };
 
-  it('comes before anything else where it is demanded, ends other sessions, and is kept sealed', async () => {
+  it('must be set up first if it is required, ends other sessions, and is stored encrypted', async () => {
     const other = await signedIn('tina');
     tina = await signedIn('tina');
     await two.all.a.port.setPolicy({ secondFactor: true }, cli());
@@ -130,7 +131,7 @@ describe('an authenticator app', () => {
     for (const hidden of [secret, ...recovery, tina.cookie.split('=')[1]!]) assert.ok(!all.includes(hidden));
   });
 
-  it('is asked for after the password; each code is good once, on whichever gateway', async () => {
+  it('is requested after the password, and each code works once across all gateways', async () => {
     const browser = two.browser();
     assert.deepEqual([await browser.signIn('a', 'tina'), browser.cookie], ['second-step', '']);
     assert.equal((await tina.call('a', 'session.confirm', { password: PASSWORD })).kind, 'second-step');
@@ -142,7 +143,7 @@ describe('an authenticator app', () => {
     }
   });
 
-  it('makes guessing slow, although the password is right each time', async () => {
+  it('slows down guessing, even if the password is right each time', async () => {
     const answers: string[] = [];
     while (answers.length < 6 && !answers.includes('wait')) {
       answers.push(await two.browser().signIn('a', 'tina', { code: 'guessed' }));
@@ -150,7 +151,7 @@ describe('an authenticator app', () => {
     assert.equal(answers.at(-1), 'wait');
   });
 
-  it('is not taken while no use can be recorded; the break-glass account gets in then, and alarms', async () => {
+  it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
     const { id, password } = await two.all.a.port.makeBreakGlass(cli());
     const alarms = async (at: 'a' | 'b') => (await breakGlassAlarms(two.all[at].parts)(0)).length;
     two.log.isWritable = false;
@@ -178,7 +179,7 @@ describe('an authenticator app', () => {
   });
 });
 
-/** Made by hand, to give what a browser never would. `test/system/e2e/sign-in-page.test.ts` has Chromium's. */
+/** Hand-made, to send what a browser never would. `test/system/e2e/sign-in-page.test.ts` uses Chromium's. */
 describe('a passkey', () => {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const id = randomBytes(16).toString('base64url');
@@ -198,7 +199,7 @@ describe('a passkey', () => {
   const alone = async (at: 'a' | 'b', passkey: object): Promise<string> =>
     (await two.browser().call(at, 'session.signIn', { passkey })).kind;
 
-  it('replaces the password only with user verification, only at its page, and only once', async () => {
+  it('replaces the password only with user verification, only at its own origin, and only once per challenge', async () => {
     const paul = await signedIn('paul');
     await paul.call('b', 'session.addPasskey', { ...(await answer('create')), name: 'key', page: PAGE });
     const unverified = await answer('get', { isVerified: false });

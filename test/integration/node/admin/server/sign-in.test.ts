@@ -1,4 +1,4 @@
-/** Signing in to the management: sessions, lock-out, the same answer for everything that is wrong. */
+/** Signing in to the admin UI: sessions, lock-out, and identical responses for every kind of failure. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
@@ -26,7 +26,7 @@ describe('signing in', () => {
     assert.equal((current as { name: string }).name, 'anna');
   });
 
-  it('answers an unknown name, a wrong password and a disabled account alike', async () => {
+  it('responds identically to an unknown name, a wrong password and a disabled account', async () => {
     await web.addOperator('gone', ['auditor']);
     web.state.operators.set('gone', { ...web.state.operators.get('gone')!, enabled: false });
     const answers: string[] = [];
@@ -44,13 +44,13 @@ describe('signing in', () => {
     await webClient(web.url).signIn('anna', PASSWORD); // The address may sign in again without a wait.
   });
 
-  it('gives nothing without a session', async () => {
+  it('returns nothing without a session', async () => {
     const { status, error } = await webClient(web.url).query('status.overview');
     assert.equal(status, 401);
     assert.equal(error?.data.code, 'UNAUTHORIZED');
   });
 
-  it('ends a session on sign-out, when it is idle, and at last in any case', async () => {
+  it('ends a session on sign-out, when idle, and at its maximum age', async () => {
     const client = webClient(web.url);
     await client.signIn('anna', PASSWORD);
     const { cookie } = client;
@@ -71,7 +71,7 @@ describe('signing in', () => {
     assert.equal((await client.query('status.overview')).status, 401);
   });
 
-  it('ends every session of an operator whose password changes, but the one that changed it', async () => {
+  it("ends all of an operator's sessions when the password changes, except the one that changed it", async () => {
     const [here, elsewhere] = [webClient(web.url), webClient(web.url)];
     await here.signIn('anna', PASSWORD);
     await elsewhere.signIn('anna', PASSWORD);
@@ -84,7 +84,7 @@ describe('signing in', () => {
     await here.mutate('session.changePassword', { current: next, next: PASSWORD });
   });
 
-  it('lets a machine-made password do nothing but set another', async () => {
+  it('allows a generated password only to set a new one', async () => {
     const client = webClient(web.url);
     await client.signIn('fresh', PASSWORD);
     assert.equal((await client.query('status.overview')).error?.data.code, 'PRECONDITION_FAILED');
@@ -101,7 +101,7 @@ describe('signing in', () => {
 });
 
 describe('lock-out', () => {
-  it('makes guessing slow, for the account and for the address, and forgets after a success', async () => {
+  it('slows down guessing per account and per address, and resets after a success', async () => {
     const web = await runningWeb();
     try {
       await web.addOperator('anna', ['administrator']);
@@ -125,7 +125,7 @@ describe('lock-out', () => {
     }
   });
 
-  it('counts many attempts at once one by one', async () => {
+  it('counts concurrent attempts individually', async () => {
     const web = await runningWeb();
     try {
       const answers = await Promise.all(

@@ -1,4 +1,4 @@
-/** The trace index: what the journals say about a mail, found by address, domain, id and state. */
+/** The trace index: finds the journal entries of a message by address, domain, ID and state. */
 import assert from 'node:assert/strict';
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -59,13 +59,13 @@ describe('the trace index', () => {
     return known ? buildTrace(spoolId, known.parts) : null;
   };
 
-  it('lists mails newest first, a page at a time', async () => {
+  it('lists messages newest first, a page at a time', async () => {
     assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
     const first = await index.find({ ...ALL, limit: 2 });
     assert.deepEqual(await found({ before: first.next as never, limit: 2 }), [MAIL_ID]);
   });
 
-  it('lists them oldest first, within the time that is asked for', async () => {
+  it('lists them oldest first, within the requested period', async () => {
     const isOldestFirst = true;
     assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, HELD_ID, WAITING_ID]);
     const second = journals.receive[1]?.atMs ?? 0;
@@ -73,7 +73,7 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, HELD_ID]);
   });
 
-  it('finds all mails whose ids begin alike, however many they are', async () => {
+  it('finds all messages with an ID prefix, however many there are', async () => {
     const ids = Array.from({ length: 2_100 }, (_, n) => `gw.1.A${1000 + n}`);
     const lines = ids.map((spoolId, n) =>
       JSON.stringify({ ...journals.receive[0], spoolId, atMs: 1000 + n }),
@@ -86,7 +86,7 @@ describe('the trace index', () => {
     );
   });
 
-  it('finds by the beginning of an address, by domain, by id and by state', async () => {
+  it('finds by address prefix, domain, ID and state', async () => {
     assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
     assert.deepEqual(await found({ search: 'ANNA@Example.org' }), [WAITING_ID, HELD_ID, MAIL_ID]);
     assert.deepEqual(await found({ search: '@old.example' }), [HELD_ID]);
@@ -96,7 +96,7 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ state: 'in-line' }), [WAITING_ID]);
   });
 
-  it('finds by several words and filters that all have to fit', async () => {
+  it('finds by several words and filters, all of which must match', async () => {
     assert.deepEqual(await found({ search: 'anna@example.org lea@liberty.example' }), [MAIL_ID]);
     assert.deepEqual(await found({ search: 'anna@example.org nobody@liberty.example' }), []);
     assert.deepEqual(await found({ from: 'petra@' }), [WAITING_ID]);
@@ -109,7 +109,7 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ sinceMs: first, untilMs: first }), [MAIL_ID]);
   });
 
-  it('finds every mail of which a copy left unencrypted, however that came', () => {
+  it('finds every message of which a copy was sent unencrypted, for any reason', () => {
     const isFound = (...ways: LeftAs[]): boolean =>
       foundByTerms({ ...ALL, left: 'unencrypted' }, MAIL_ID, new Set(ways.map((way) => termOf('left', way))));
     assert.deepEqual(
@@ -119,14 +119,14 @@ describe('the trace index', () => {
     assert.ok(isFound('smime', 'signed'));
   });
 
-  it('finds a message id as people paste it, and what was made of a mail', async () => {
+  it('finds a Message-ID in the forms that users paste, and messages derived from another', async () => {
     for (const search of ['<offer@example.org>', 'OFFER@example.org', 'Message-ID: <offer@example.org>'])
       assert.deepEqual(await found({ search }), [MAIL_ID], search);
     assert.deepEqual(await found({ search: `${MAIL_ID}.0.0123456789ab` }), [MAIL_ID]);
     assert.deepEqual(await found({ search: `${MAIL_ID} nobody@` }), []);
   });
 
-  it('pages through what several filters have in common, each mail once', async () => {
+  it('pages through the intersection of several filters, each message once', async () => {
     const lines = Array.from({ length: 400 }, (_, n) => {
       const [from, to] = [`p${n % 3}@example.org`, `q${n % 5}@partner.example`];
       const record = {
@@ -147,7 +147,7 @@ describe('the trace index', () => {
     assert.deepEqual(await walk({ ...asked, isOldestFirst: true }), expected);
   });
 
-  it('tells the whole story of one mail', async () => {
+  it('returns the full trace of one message', async () => {
     const mail = await storyOf(MAIL_ID);
     assert.equal(mail?.state, 'sent');
     assert.equal(mail?.session?.tls, 'TLSv1.3 TLS_AES_256_GCM_SHA384');
@@ -159,14 +159,14 @@ describe('the trace index', () => {
     assert.equal(await storyOf('no-such-mail'), null);
   });
 
-  it('follows the journals while they grow and are rotated, and takes no line twice', async () => {
+  it('follows the journals as they grow and rotate, and indexes no line twice', async () => {
     const line = (n: number): string =>
       `${JSON.stringify({ ...journals.receive[0], spoolId: `new-${n}`, atMs: Date.now() + n })}\n`;
     const path = (age: number): string =>
       join(layout.trace, age === 0 ? 'receive.jsonl' : `receive.${age}.jsonl`);
     appendFileSync(path(0), line(1));
     assert.equal((await found({}))[0], 'new-1');
-    appendFileSync(path(0), line(2) + line(3).slice(0, 40)); // Cut in the middle of a line.
+    appendFileSync(path(0), line(2) + line(3).slice(0, 40)); // Truncated in the middle of a line.
     assert.equal((await found({}))[0], 'new-2');
     appendFileSync(path(0), line(3).slice(40));
     renameSync(path(0), path(1));
@@ -177,7 +177,7 @@ describe('the trace index', () => {
     assert.deepEqual((await found({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
   });
 
-  it('forgets within the hour all that is older than its time, however much that is', async (t) => {
+  it('prunes all expired entries within an hour, however many there are', async (t) => {
     await index.close();
     t.mock.timers.enable({ apis: ['setInterval'] });
     index = await open();
@@ -196,7 +196,7 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ search: 'new' }), ['new']);
   });
 
-  it('goes on where it was after a restart, and is made again when it is lost', async () => {
+  it('resumes after a restart, and is rebuilt if it is lost', async () => {
     await found({});
     await index.close();
     appendFileSync(join(layout.trace, 'send.jsonl'), 'torn line without an e');

@@ -16,7 +16,7 @@ import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 export async function twoManagements() {
   const real = await realParts();
   const passwordHash = await hashPassword(PASSWORD);
-  const clock = { nowMs: Date.now() }; // It stands.
+  const clock = { nowMs: Date.now() }; // It does not advance.
   const log = { isWritable: true };
   async function start(name: string) {
     const models = new ReadModels();

@@ -1,4 +1,4 @@
-/** Lists of people as spreadsheets and directories write them. */
+/** User lists as spreadsheets and directories export them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseUserList } from '#node/admin/features/users/users/user-list.ts';
@@ -10,7 +10,7 @@ const two = [
   { address: 'ann@example.org', name: 'Ann Roe' },
 ];
 
-describe('a list of people', () => {
+describe('a user list', () => {
   for (const [what, text] of [
     ['a table with titles', 'Id,Name,E-Mail\r\n1,Jörg Doe,jo@example.org\r\n2,Ann Roe,ann@example.org\r\n'],
     [
@@ -24,7 +24,7 @@ describe('a list of people', () => {
       'version: 1\n\ndn: uid=jo\ndisplayName:: SsO2cmcgRG9l\nmail: jo@exam\n ple.org\n\ndn: uid=ann\ncn: Ann Roe\nmail: ann@example.org\n\ndn: ou=x\n',
     ],
   ] as const) {
-    it(`is read from ${what}, in every encoding that a file marks`, () => {
+    it(`is read from ${what}, in every encoding that has a byte order mark`, () => {
       assert.deepEqual(parseUserList(Buffer.from(text)), two);
       assert.deepEqual(parseUserList(Buffer.from(`\ufeff${text}`)), two);
       assert.deepEqual(parseUserList(Buffer.from(`\ufeff${text}`, 'utf16le')), two);
@@ -34,18 +34,18 @@ describe('a list of people', () => {
       );
     });
   }
-  it('is refused when nobody is in it', () => {
+  it('is rejected if it contains no user', () => {
     assert.throws(() => parseUserList(Buffer.from('a,b\n1,2\n')), /no email address/);
   });
 });
 
-describe('everybody in a list', () => {
+describe('every user in a list', () => {
   let stage: RealParts;
   before(async () => {
     stage = await realParts();
   });
   after(() => stage?.stop());
-  it('is enrolled once; who cannot be does not stop the others', async () => {
+  it('is enrolled once, and a failure does not stop the others', async () => {
     const people = usersService({ ...stage.parts });
     const bytes = Buffer.from('mail;name\njo@example.org;Jo\neve@elsewhere.example;Eve\nno address;X\n');
     const outcomes = async () => (await people.enrollList({ bytes }, stage.by('anna'))).map((e) => e.outcome);

@@ -1,4 +1,4 @@
-/** What the web process answers before anybody signs in: the page, its headers, health, metrics, the local socket. */
+/** What the web process serves without a sign-in: the admin UI, its headers, health checks, metrics and the local socket. */
 import assert from 'node:assert/strict';
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -28,7 +28,7 @@ describe('the web process', () => {
     await rm(join(pageRoot, '..', 'beside.txt'), { force: true });
   });
 
-  it('sends the start page with a policy that lets nothing foreign and nothing inline run', async () => {
+  it('sends the start page with a policy that blocks third-party and inline code', async () => {
     const [one, two] = await Promise.all([fetch(`${web.url}/`), fetch(`${web.url}/certificates`)]);
     const policy = one.headers.get('content-security-policy') ?? '';
     assert.match(policy, /default-src 'none'/);
@@ -43,7 +43,7 @@ describe('the web process', () => {
     assert.equal(one.headers.get('cache-control'), 'no-store');
   });
 
-  it('serves the files of the page and no others', async () => {
+  it('serves the files of the admin UI and no others', async () => {
     const asset = await fetch(`${web.url}/assets/app-1a2b.js`);
     assert.equal(asset.status, 200);
     assert.match(asset.headers.get('cache-control') ?? '', /immutable/);
@@ -60,7 +60,7 @@ describe('the web process', () => {
     }
   });
 
-  it('is healthy while it lives, and ready while mail is accepted and finished', async () => {
+  it('is healthy while it runs, and ready while mail is accepted and processed', async () => {
     assert.equal((await fetch(`${web.url}/healthz`)).status, 200);
     assert.equal((await fetch(`${web.url}/readyz`)).status, 200);
     const down = healthy.processes.map((p) => (p.name === 'keys' ? { ...p, state: 'down' as const } : p));
@@ -73,7 +73,7 @@ describe('the web process', () => {
     Object.assign(web.state, { status: healthy });
   });
 
-  it('gives metrics to this machine only, with no address in them', async () => {
+  it('serves metrics only to this machine, and they contain no addresses', async () => {
     const metrics = await (await fetch(`${web.url}/metrics`)).text();
     assert.match(metrics, /sealgate_ready 1/);
     assert.match(metrics, /sealgate_process_up\{process="keys"\} 1/);
@@ -82,7 +82,7 @@ describe('the web process', () => {
     assert.equal(proxied.status, 403);
   });
 
-  it('tells machines how the cluster is', async () => {
+  it('reports the cluster state to monitoring', async () => {
     Object.assign(web.state, { status: { ...healthy, cluster: glanceOf(degraded['one-copy']) } });
     const ready = await fetch(`${web.url}/readyz`);
     assert.equal(ready.status, 200);
@@ -97,7 +97,7 @@ describe('the web process', () => {
     assert.doesNotMatch(alone, /sealgate_cluster_member_up\{/);
   });
 
-  it('guards each route however its path is written, and takes no large body from nobody', async () => {
+  it('guards each route however its path is spelt, and accepts no large body without authentication', async () => {
     const send = (path: string, headers: Record<string, string>, bytes = 2): Promise<Response> =>
       fetch(`${web.url}${path}`, {
         method: 'POST',

@@ -1,5 +1,6 @@
 /**
- * Webmail in the management, with a real ledger and real keys: servers, accounts, and what each change leaves in the log.
+ * Webmail administration, with a real ledger and real keys: servers, accounts, and the events that each change records.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -18,7 +19,7 @@ const TOKEN = formatPairingToken({
   ...{ fingerprint: 'ab'.repeat(32), secret: 'A'.repeat(43) },
 });
 
-describe('webmail in the management', () => {
+describe('webmail administration', () => {
   let real: RealParts;
   let port: WebmailService;
   before(async () => {
@@ -36,7 +37,7 @@ describe('webmail in the management', () => {
   });
   after(() => real.stop());
 
-  it('takes a server by its token, wrapped or not, and nothing else', async () => {
+  it('adds a server by its token, line-wrapped or not, and rejects anything else', async () => {
     const by = real.by('netta', 'set up');
     for (const token of ['', 'SGW1.abc', TOKEN.slice(0, -9), 'https://mail.example.org/'])
       await assert.rejects(port.addServer({ name: 'dmz', token }, by), { code: 'malformed' });
@@ -60,7 +61,7 @@ describe('webmail in the management', () => {
     assert.deepEqual(await states({ state: 'closed' }), []);
   });
 
-  it('gives another password each time, with who and why in the log and the password nowhere', async () => {
+  it('generates a new password each time, and logs the operator and the reason but never the password', async () => {
     const first = await port.resetPassword(
       { address: 'MIA@client.example' },
       real.by('ursula', 'called back'),
@@ -79,7 +80,7 @@ describe('webmail in the management', () => {
     assert.ok(!JSON.stringify(history).includes(second.password));
   });
 
-  it('closes an account and opens it again', async () => {
+  it('closes and reopens an account', async () => {
     await port.close({ address: mia }, real.by('ursula', 'left'));
     await assert.rejects(port.resetPassword({ address: mia }, real.by('ursula')), { code: 'unknown' });
     await assert.rejects(port.close({ address: mia }, real.by('ursula')), { code: 'unknown' });
@@ -90,13 +91,13 @@ describe('webmail in the management', () => {
     assert.equal((await port.statistics()).byState.told, 1);
   });
 
-  it('takes back no mail that is not known, or went another way', async () => {
+  it('does not recall a message that is unknown or was not sent by webmail', async () => {
     await assert.rejects(port.recall({ spoolId: 'gw.1.x', recipient: mia }, real.by('netta')), {
       code: 'unknown',
     });
   });
 
-  it('knows nobody who never got a letter', async () => {
+  it('has no account for an address that never received a message', async () => {
     await assert.rejects(port.resetPassword({ address: 'x@y.example' }, real.by('ursula')), {
       code: 'unknown',
     });

@@ -1,5 +1,6 @@
 /**
- * What the management says of keys and authorities that are there and do not count, over a real log and real keys.
+ * What the admin API reports about keys and CAs that are stored but not trusted, with a real log and real keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -17,7 +18,7 @@ let authorities: ReturnType<typeof authoritiesService>;
 before(async () => {
   stage = await realParts();
   certificates = certificatesService(stage.parts);
-  authorities = authoritiesService(stage.parts as never); // Consent, which nobody demands here, has parts of its own.
+  authorities = authoritiesService(stage.parts as never); // Four-eyes approval is not required here, and has its own dependencies.
   await stage.parts.authority.ensure({ ...stage.by('cli'), reason: '' });
 });
 after(() => stage?.stop());
@@ -25,7 +26,7 @@ after(() => stage?.stop());
 const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
 const by = () => stage.by('anna');
 
-describe('an authority of a partner', () => {
+describe('an external CA', () => {
   const root = make({ name: 'Partner Root', ca: true, ...times });
   const below = make({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
   const take = async (bytes: Uint8Array) => {
@@ -34,7 +35,7 @@ describe('an authority of a partner', () => {
   };
   const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
 
-  it('does not count by its import, and the import says so', async () => {
+  it('is not trusted merely by being imported, and the import says so', async () => {
     const [top, next] = [await take(root.certificate.der), await take(below.certificate.der)];
     const again = await take(root.certificate.der);
     for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
@@ -44,8 +45,8 @@ describe('an authority of a partner', () => {
   });
 });
 
-describe('an authority that names a trusted one as its issuer', () => {
-  it('counts only with the signature of that one', async () => {
+describe('a CA that names a trusted CA as its issuer', () => {
+  it('is trusted only if that CA signed it', async () => {
     const root = make({ name: 'Trusted Root', ca: true, ...times });
     const same = make({ name: 'Trusted Root', ca: true, ...times });
     const claims = make({ name: 'Claims', ca: true, issuer: same, ...times });
@@ -58,8 +59,8 @@ describe('an authority that names a trusted one as its issuer', () => {
   });
 });
 
-describe('an authority of our own', () => {
-  it('is not revoked while it issues', async () => {
+describe('an internal CA', () => {
+  it('cannot be revoked while it issues certificates', async () => {
     const issuing = (await authorities.list()).find(({ issues }) => issues.includes('people'))!;
     const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, by());
     await assert.rejects(revoke(), /Create its successor/);
@@ -67,7 +68,7 @@ describe('an authority of our own', () => {
     await revoke();
   });
 
-  it('cannot be made while the key of the root is in a safe, and the refusal says what to do', async () => {
+  it('cannot be created while the root key is offline, and the error says what to do', async () => {
     const { rootKey } = stage.parts.authority;
     const meta = { ...by(), reason: 'for the safe' };
     const saved = await rootKey.save(PASSWORD, meta);

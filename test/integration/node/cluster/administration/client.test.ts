@@ -1,4 +1,4 @@
-/** What a gateway on its own tells about its cluster. */
+/** The cluster status of a standalone gateway. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type ClusterClient, clusterClient } from '#node/cluster/administration/client.ts';
@@ -19,8 +19,8 @@ after(async () => {
   await ledger.dispose();
 });
 
-describe('a gateway on its own', () => {
-  it('is its only member, makes changes, and does every chore itself', async () => {
+describe('a standalone gateway', () => {
+  it('is the only member, accepts changes, and runs every background job itself', async () => {
     const view = await cluster.view();
     assert.equal(view.mode, 'single');
     assert.equal(view.quorum, true);
@@ -32,7 +32,7 @@ describe('a gateway on its own', () => {
     assert.deepEqual(await cluster.claimSpool('gw-9', 1), { claimed: false, epoch: 1, owner: 'gw-9' });
   });
 
-  it('tells it again after a restart of the ledger', async () => {
+  it('reports its status again after the ledger restarts', async () => {
     const views: ClusterView[] = [];
     const subscription = cluster.follow((view) => views.push(view));
     await until(

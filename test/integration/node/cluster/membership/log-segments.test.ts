@@ -1,4 +1,4 @@
-/** The log from one gateway to another: every event as it was recorded, in segments. */
+/** Transferring the log between gateways in segments, with every event exactly as recorded. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
@@ -53,8 +53,8 @@ after(async () => {
   await running.dispose();
 });
 
-describe('segments of the log', () => {
-  it('hold every event from a position on, octet by octet', async () => {
+describe('log segments', () => {
+  it('contain every event from a position on, byte for byte', async () => {
     let next = 3n;
     let prev: Uint8Array | null = null;
     for await (const record of segmentsFrom(client, node, next)) {
@@ -65,7 +65,7 @@ describe('segments of the log', () => {
     assert.equal(next, BigInt(EVENTS) + 1n);
   });
 
-  it('are none beyond the end', async () => {
+  it('are empty beyond the end of the log', async () => {
     for await (const _ of segmentsFrom(client, node, BigInt(EVENTS) + 1n)) assert.fail('an event');
     const wrong = await client.request(node, { method: 'GET', path: '/log/segments/x', timeoutMs: 10_000 });
     assert.equal(wrong.status, 404);

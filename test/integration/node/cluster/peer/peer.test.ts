@@ -1,4 +1,4 @@
-/** Requests between gateways over real TLS: who is heard, who is not, and that large bodies pass. */
+/** Requests between gateways over real TLS: authentication, and large bodies. */
 import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
 import { connect as connectPlain } from 'node:net';
@@ -74,7 +74,7 @@ after(async () => {
 });
 
 describe('a request between gateways', () => {
-  it('is heard from a member, with its path, query and body', async () => {
+  it('is accepted from a member, with its path, query and body', async () => {
     const body = Buffer.from('hello');
     const answer = await clientOf(await authority.tlsOf(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
     const sha256 = createHash('sha256').update(body).digest('hex');
@@ -88,7 +88,7 @@ describe('a request between gateways', () => {
     });
   });
 
-  it('is refused from who is no member, has no certificate, or one of another authority', async () => {
+  it('is rejected from a non-member, without a certificate, or with one from another CA', async () => {
     const stranger = await authority.tlsOf('gw-9-00000009');
     assert.equal((await clientOf(stranger)({})).status, 401);
     const foreign = await (await scratchAuthority()).tlsOf(SECOND);
@@ -97,7 +97,7 @@ describe('a request between gateways', () => {
     assert.equal((await clientOf(none)({})).status, 401);
   });
 
-  it('is refused to a member from the moment that it is removed', async () => {
+  it('is rejected as soon as the member is removed', async () => {
     const ask = clientOf(await authority.tlsOf(SECOND));
     assert.equal((await ask({})).status, 200);
     members.delete(SECOND);
@@ -105,7 +105,7 @@ describe('a request between gateways', () => {
     members.add(SECOND);
   });
 
-  it('reaches nothing without a certificate but the route for joiners, and that with a short body', async () => {
+  it('reaches only the join route without a certificate, and only with a short body', async () => {
     const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
     const ask = clientOf(none);
     const joined = await ask({ method: 'POST', path: '/join', body: Buffer.from('abc') });
@@ -114,7 +114,7 @@ describe('a request between gateways', () => {
     assert.equal(long.status, 413);
   });
 
-  it('goes to the gateway that was meant, or to none', async () => {
+  it('reaches the intended gateway or none', async () => {
     const tls = await authority.tlsOf(SECOND);
     await assert.rejects(
       clientOf(tls, 'gw-3-00000003')({}),
@@ -124,7 +124,7 @@ describe('a request between gateways', () => {
     await assert.rejects(clientOf(foreign)({}), (error: PeerError) => error.code === 'unreachable');
   });
 
-  it('ends in time, and tells nothing of a fault', async () => {
+  it('times out, and reveals nothing about an internal error', async () => {
     const ask = clientOf(await authority.tlsOf(SECOND));
     const fault = await ask({ method: 'GET', path: '/broken' });
     assert.deepEqual([fault.status, fault.body.toString()], [500, '']);
@@ -154,7 +154,7 @@ describe('a request between gateways', () => {
     for (const answer of answers) assert.equal(JSON.parse(answer.body.toString()).sha256, sha256);
   });
 
-  it('is not answered in the clear', async () => {
+  it('is not answered without TLS', async () => {
     const socket = connectPlain(server.port, '127.0.0.1');
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     const got: Buffer[] = [];

@@ -1,5 +1,7 @@
 /**
- * The CA of gateways is another one: who is heard while both are trusted, and who when the old one is retired.
+ * Renewing the gateway CA: which certificates are accepted while both CAs are trusted, and after the old one is
+ * retired.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -19,7 +21,7 @@ const SECOND = 'gw-2-00000002';
 const former = new Map<string, string>();
 let old: ScratchAuthority;
 let next: ScratchAuthority;
-/** Certificates of the first, whose server it is, and of the second, by both CAs. */
+/** Certificates from both CAs, for the first gateway (the server) and for the second. */
 let firsts: { old: PeerTls; next: PeerTls };
 let seconds: { old: PeerTls; next: PeerTls };
 let serverTls: PeerTls;
@@ -59,7 +61,7 @@ after(async () => {
 });
 
 describe('a gateway whose CA is renewed', () => {
-  it('hears certificates of both while it trusts both, whichever it shows', async () => {
+  it('accepts certificates from both CAs while it trusts both, whichever it presents itself', async () => {
     const early = clientWith(() => seconds.next);
     await assert.rejects(asked(early), (error: PeerError) => error.code === 'unreachable');
     for (const shown of [firsts.old, firsts.next]) {
@@ -69,14 +71,14 @@ describe('a gateway whose CA is renewed', () => {
     }
   });
 
-  it('ends connections of the old one when that is retired, and hears its certificates no more', async () => {
+  it('closes connections from the old CA once it is retired, and rejects its certificates', async () => {
     serverTls = both(firsts.next);
     let tls = both(seconds.old);
     const client = clientWith(() => tls);
     assert.equal(await asked(client), 200);
     serverTls = firsts.next;
     server.endDistrusted();
-    // What was asked on the connection that ends may have failed with it; the next one is refused.
+    // A request on the closing connection may fail with it; the next one is rejected.
     await asked(client).catch(() => {});
     assert.equal(await asked(client), 401);
     tls = seconds.next;
@@ -86,7 +88,7 @@ describe('a gateway whose CA is renewed', () => {
     assert.equal(await asked(client), 200);
   });
 
-  it('takes up no session that was let in by the old one', async () => {
+  it('does not resume a TLS session that the old CA authenticated', async () => {
     serverTls = both(firsts.next);
     const dial = (session?: Buffer) => {
       const { cert, key } = seconds.old;
@@ -114,7 +116,7 @@ describe('a gateway whose CA is renewed', () => {
     assert.equal(await isTakenUp(), false);
   });
 
-  it('is known to who trusts the old one alone, by what it was certified, and lets nobody in by that', async () => {
+  it('is recognised through its cross-certificate by a peer that trusts only the old CA, but admits nobody through it', async () => {
     serverTls = firsts.next;
     const away = () => clientWith(() => seconds.old);
     await assert.rejects(asked(away(), '/open'), (error: PeerError) => error.code === 'unreachable');

@@ -1,4 +1,4 @@
-/** A small authority of gateways inside a test. */
+/** A minimal gateway CA for tests. */
 import {
   createPublicKey,
   generateKeyPairSync,
@@ -18,7 +18,7 @@ import {
 export interface ScratchAuthority {
   readonly certificate: X509Certificate;
   readonly pem: string;
-  /** `key`: PEM; another one is made without it. */
+  /** `key` is PEM; a new key is generated if it is omitted. */
   tlsOf(node: string, hosts?: readonly string[], key?: string): Promise<PeerTls>;
 }
 

@@ -1,4 +1,7 @@
-/** Copies of accepted mails on another gateway: made before 250, dropped when the mail is done, adopted when its owner is gone. */
+/**
+ * Copies of accepted messages on another gateway: made before the 250 reply, dropped on completion, and adopted when
+ * the owner is lost.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +13,7 @@ import { until } from '../../../../support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 
 const WITHIN_MS = 20_000;
-const PROMISED_MS = 60_000; // A gateway that was busy for a moment has asked the others not to take over for half of it.
+const PROMISED_MS = 60_000; // A gateway that was briefly busy has asked the others not to take over for half of this time.
 
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
@@ -21,7 +24,7 @@ const copies = (gateway: FakeGateway): string[] =>
   gateway.names(gateway.layout.shadow).filter((name) => name.endsWith('.sgf'));
 const waiting = (what: string) => () => what;
 
-/** The line has made one queued copy of it, and the original is kept. */
+/** The pipeline has queued one copy of the message, and the original is kept. */
 async function decide(gateway: FakeGateway, id: string, ...recipients: string[]): Promise<string> {
   const queueId = `${id}.0.0123456789ab`;
   const { layout } = gateway;
@@ -42,8 +45,8 @@ async function decide(gateway: FakeGateway, id: string, ...recipients: string[])
   return queueId;
 }
 
-describe('a mail with a copy', () => {
-  it('lies octet by octet on another gateway before it is accepted, small and large', async () => {
+describe('a message with a copy', () => {
+  it('is stored byte for byte on another gateway before it is accepted, small or large', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     for (const size of [10, 3_000_000]) {
@@ -56,14 +59,14 @@ describe('a mail with a copy', () => {
     assert.deepEqual([a.shadow.counts().mirrored, a.shadow.counts().unmirrored], [2, 0]);
   });
 
-  it('has it also when a partner has written it in a browser, with photos', async () => {
+  it('also gets one if an external user wrote it in a browser, with photos', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const { layout, accept } = cluster.at('a');
     for (const incoming of [layout.portalBackendIncoming, layout.webmailIncoming])
       assert.equal(await accept(mailOf('a'), randomBytes(3_000_000), incoming), true, incoming);
   });
 
-  it('loses it when everything that was made of it has left', async () => {
+  it('loses the copy when everything derived from it has been delivered', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');
@@ -78,7 +81,7 @@ describe('a mail with a copy', () => {
     assert.deepEqual(a.names(a.layout.spoolKept), []);
   });
 
-  it('is adopted by its holder when the owner is gone, without who has it already', async () => {
+  it('is adopted by its holder when the owner is lost, without the recipients who already have it', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const [whole, partly] = [mailOf('a'), mailOf('a')];
@@ -114,14 +117,14 @@ describe('a mail with a copy', () => {
   });
 });
 
-describe('a mail that was taken over', () => {
+describe('a message that was taken over', () => {
   it('is copied to a gateway that had it before', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('mail'));
     const [second, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
-    /** Its mails are another one's; it lives, and comes back. */
+    /** Its messages belong to another gateway; it is still running, and comes back. */
     const isAway = async (node: string, heir: string): Promise<void> => {
       const { layout } = cluster.at(node);
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.cutLink(node, other);
@@ -147,8 +150,8 @@ describe('a mail that was taken over', () => {
   });
 });
 
-describe('a mail without a copy', () => {
-  it('is refused by three gateways of which two are gone, within the limit', async () => {
+describe('a message without a copy', () => {
+  it('is rejected within the time limit if two of three gateways are down', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     await cluster.end('b');
     await cluster.end('c');
@@ -169,7 +172,7 @@ describe('a mail without a copy', () => {
     await until(() => a.shadow.counts().mirrored === 1, WITHIN_MS, waiting('not counted'));
   });
 
-  it('is copied again, from its kept original, when its holder is gone', async () => {
+  it('is copied again from its kept original when its holder is lost', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const id = mailOf('a');
@@ -181,8 +184,8 @@ describe('a mail without a copy', () => {
   });
 });
 
-describe('a holder that was away', () => {
-  it('has no copy of a mail that left meanwhile, soon after it is back', async () => {
+describe('a holder that was offline', () => {
+  it('drops its copy of a message that was delivered meanwhile, soon after it is back', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const id = mailOf('a');
@@ -195,13 +198,13 @@ describe('a holder that was away', () => {
     await a.tell({ type: 'gone', spoolId: id, queueId });
     const back = await cluster.start(holder);
     assert.deepEqual(copies(back), [sgf(id)]);
-    // Were the owner to die now, it would be delivered a second time.
+    // If the owner died now, the message would be delivered twice.
     await until(() => copies(back).length === 0, WITHIN_MS, waiting('copy still there'));
   });
 });
 
 describe('a gateway that comes back', () => {
-  it('drops what another has adopted, and goes on with what nobody had, under a new epoch', async () => {
+  it('drops the messages that another has adopted, and continues with the rest under a new epoch', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const [adopted, queued, alone] = [mailOf('a'), mailOf('a'), mailOf('a')];
@@ -228,7 +231,7 @@ describe('a gateway that comes back', () => {
     await until(() => copies(b).includes(sgf(alone)), WITHIN_MS, waiting('not copied'));
   });
 
-  it('is refused copies under its old epoch', async () => {
+  it('cannot store copies under its old epoch', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     await a.accept(mailOf('a'), Buffer.from('mail'));
@@ -245,8 +248,8 @@ describe('a gateway that comes back', () => {
   });
 });
 
-describe('a gateway that is cut off from the engine', () => {
-  it('goes on while the holder of its copies promises to leave them, and is not taken over', async () => {
+describe('a gateway that is cut off from etcd', () => {
+  it('continues while the holder of its copies promises not to adopt them, and is not taken over', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');

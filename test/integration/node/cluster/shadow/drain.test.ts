@@ -1,4 +1,4 @@
-/** A gateway that gives away its mails: each is with one other gateway afterwards, also when an answer is lost on its way. */
+/** Draining a gateway: each message ends up on exactly one other gateway, even if a response is lost. */
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
@@ -26,7 +26,7 @@ afterEach(() => cluster?.remove());
 const mailOf = (node: string): string => newSpoolId(node, 1, Date.now());
 const sgf = (id: string): string => `${id}.sgf`;
 
-/** The line has held it whole, and keeps the original. */
+/** The pipeline has quarantined the whole message, and keeps the original. */
 async function held(gateway: FakeGateway, id: string): Promise<void> {
   const { spoolReady, spoolKept, spoolHold } = gateway.layout;
   writeFileSync(join(spoolHold, `${id}.0123456789ab.sgf`), 'held');
@@ -71,8 +71,8 @@ async function reached(of: string, holds: (now: DrainState) => boolean): Promise
 const accepting = ({ layout }: FakeGateway): boolean | undefined =>
   spoolPolicyFrom(layout.spoolPolicy, assert.fail).current()?.accepting;
 
-describe('a gateway that is to leave', () => {
-  it('accepts no mail, hands over what it holds, and goes on as before when it is told to stay', async () => {
+describe('a draining gateway', () => {
+  it('accepts no mail, hands over its messages, and resumes normal operation if the drain is cancelled', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');
@@ -90,13 +90,13 @@ describe('a gateway that is to leave', () => {
     assert.equal(accepting(a), true);
   });
 
-  it('hands over no mail that has just left, and is not empty while another gateway takes that for open', async () => {
+  it('does not hand over a message that was just delivered, and is not empty while another gateway considers it pending', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const [delivered, waits] = [mailOf('a'), mailOf('a')];
     for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
     await held(a, waits);
-    // `send` has noted that it is gone; the file is still there, and `peer` has not heard of it.
+    // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
     const { spoolReady, spoolKept, queueReady, queueState } = a.layout;
     const file = join(queueReady, sgf(queueIdFor(delivered)));
     for (const folder of [queueReady, queueState]) mkdirSync(folder, { recursive: true });
@@ -117,7 +117,7 @@ describe('a gateway that is to leave', () => {
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
   });
 
-  it('goes on with it after a restart', async () => {
+  it('continues draining after a restart', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const id = mailOf('a');
     await cluster.at('a').accept(id, Buffer.from('sealed'));
@@ -130,7 +130,7 @@ describe('a gateway that is to leave', () => {
     assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
   });
 
-  it('does nothing about a mail whose taking was not answered, and asks again', async () => {
+  it('leaves a message alone if its handover got no response, and asks again', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');
@@ -153,7 +153,7 @@ describe('a gateway that is to leave', () => {
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
   });
 
-  it('sends queued mails on when it is told to stay, but not what an operator stopped or another one may have', async () => {
+  it('resumes queued messages if the drain is cancelled, except those that an operator put on hold or another gateway may have', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const ids = [mailOf('a'), mailOf('a'), mailOf('a')] as const;
@@ -187,7 +187,7 @@ describe('a gateway that is to leave', () => {
     await until(() => commands() === 'hold 0,hold 2,release 0', WITHIN_MS, commands);
   });
 
-  it('waits no more for the answer of a gateway that is no member any more', async () => {
+  it('stops waiting for a gateway that is no longer a member', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const id = mailOf('a');
@@ -212,7 +212,7 @@ describe('a gateway that is to leave', () => {
     );
   });
 
-  it('says that nobody takes its mails', async () => {
+  it('reports that no gateway accepts its messages', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     cluster.cutLink('a', 'b');

@@ -1,8 +1,8 @@
 /**
- * Some gateways in one process: the replicated spool of each is real, engine and network between them are not.
+ * Several gateways in one process. Each has a real replicated spool; etcd and the network are simulated.
  *
- * The engine knows leases and spool owners; a gateway that is cut off from it keeps its last view. Links can be cut. A
- * gateway can end (its folder stays) and start again.
+ * The simulated etcd tracks leases and spool owners, and a gateway that is cut off from it keeps its last view. Links
+ * can be cut. A gateway can stop, keeping its folder, and start again.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,11 +38,11 @@ export interface FakeGateway {
   readonly node: string;
   readonly layout: Layout;
   readonly shadow: Shadow;
-  /** As `receive` does it, or who else takes mails: writes the sealed mail, asks for the copy, puts it into `ready`. */
+  /** Like `receive` and other entry points: writes the sealed message, requests the copy, and moves it into `ready`. */
   accept(spoolId: string, octets: Uint8Array, incoming?: string): Promise<boolean>;
   tell(...news: ProgressNotification[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
-  /** Names below a folder of the layout, without the files that wait to be written over. */
+  /** The file names in a folder of the layout, without the spare files that await reuse. */
   names(folder: string): string[];
 }
 
@@ -57,14 +57,14 @@ export class FakeCluster {
   readonly #cutOff = new Set<string>();
   readonly #cutLinks = new Set<string>();
   readonly #streams = new Map<string, StoredEvent[]>();
-  /** Of gateways that have joined again under another name. */
+  /** For gateways that have rejoined under another name. */
   readonly #folders = new Map<string, string>();
   #lostAnswers: string | null = null;
   #departure: Departure | null = null;
   #names: readonly string[];
   readonly #settings: object;
 
-  /** Leases are renewed while the engine is in reach. */
+  /** Leases are renewed while etcd is reachable. */
   readonly #renewing = setInterval(() => this.tellAll(), LEASE_MS / 6);
 
   constructor(names: readonly string[], settings: object = {}) {
@@ -142,7 +142,7 @@ export class FakeCluster {
     return gateway;
   }
 
-  /** Its lease is gone with it, unless it is back within a moment. */
+  /** Its lease ends too, unless it is back within a moment. */
   async end(node: string, { keepsLease = false } = {}): Promise<void> {
     this.gateways.delete(node);
     this.#routes.delete(node);
@@ -152,7 +152,7 @@ export class FakeCluster {
     this.tellAll();
   }
 
-  /** It is lost, and was removed from the cluster. */
+  /** The gateway is lost, and removed from the cluster. */
   async takeOut(node: string): Promise<void> {
     await this.end(node);
     this.#names = this.#names.filter((name) => name !== node);
@@ -166,7 +166,7 @@ export class FakeCluster {
     this.#spools.set(node, { epoch: 1, owner: node });
   }
 
-  /** An operator's act in the event log. */
+  /** Records an operator's action in the event log. */
   record(spoolId: string, act: MailAct): void {
     const stream = mailStream(spoolId);
     this.#streams.set(stream, [
@@ -175,7 +175,7 @@ export class FakeCluster {
     ]);
   }
 
-  /** From the engine: its lease runs out there, and it learns nothing new. */
+  /** Cuts it off from etcd: its lease expires there, and it receives no updates. */
   cutOff(node: string): void {
     this.#cutOff.add(node);
     this.tellAll();
@@ -183,7 +183,7 @@ export class FakeCluster {
     this.tellAll();
   }
 
-  /** Cut off, but its lease has not run out there yet: only its own clock says so. */
+  /** Cuts it off, but its lease has expired only by its own clock, not yet in etcd. */
   lapse(node: string): void {
     this.#followers.get(node)?.({
       ...this.#view(node),
@@ -207,25 +207,25 @@ export class FakeCluster {
     this.#cutLinks.delete([a, b].sort().join(' '));
   }
 
-  /** The log says that this one is to give away its mails; null: nobody. */
+  /** Records in the log that this gateway is to be drained; null for none. */
   depart(node: string | null): void {
     this.#departure = node === null ? null : { node, aim: 'out', toPair: false, at: 1, givenUp: '' };
     this.tellAll();
   }
 
-  /** What is asked by this path is done there, and the answer is lost on its way. */
+  /** Requests to this path are executed, but their responses are lost. */
   loseAnswers(path: string | null): void {
     this.#lostAnswers = path;
   }
 
-  /** A question of one gateway to another; JSON both ways. */
+  /** A call from one gateway to another, with JSON in both directions. */
   async ask(from: string, to: string, method: string, path: string, question?: object): Promise<unknown> {
     const body = question && Buffer.from(JSON.stringify(question));
     const answer = await this.#request(from, to, { method, path, timeoutMs: 1, ...(body ? { body } : {}) });
     return JSON.parse(answer.body.toString('utf8'));
   }
 
-  /** Pushes the view; leases of the living are renewed by it. */
+  /** Pushes the view, which renews the leases of running gateways. */
   tellAll(): void {
     for (const [node, on] of this.#followers) if (!this.#cutOff.has(node)) on(this.#view(node));
   }

@@ -1,9 +1,10 @@
 /**
- * A seeded world for claims and fencing: gateways with the real `OwnSpool`, `Takeover` and `MailRegistry`, an engine with
- * leases and spool owners, a network and a clock that do what the seed says: partitions, pauses, restarts.
+ * A seeded simulation of claims and fencing. Gateways use the real `OwnSpool`, `Takeover` and `MailRegistry`; etcd
+ * (leases and spool owners), the network and the clock are simulated, with partitions, pauses and restarts chosen by
+ * the seed.
  *
- * Checked at each delivery: who begins it is the rightful owner of that mail at that moment, that is the gateway that
- * accepted it, or the one that adopted it last. Doubles are possible only between a delivery and its discard.
+ * Invariant: a gateway that starts a delivery owns the message at that moment, having accepted it or adopted it last.
+ * Duplicates are possible only between a delivery and its discard.
  */
 import pino from 'pino';
 import type { FenceState } from '#node/cluster/shadow/fence-file.ts';
@@ -23,9 +24,9 @@ const ANSWER_MS = 5000;
 const NODES = ['a', 'b', 'c'];
 const silent = pino({ level: 'silent' });
 
-/** What is switched off, to see that the check notices. */
+/** Safeguards to disable, to prove that the check notices. */
 export interface Controls {
-  /** The engine gives a spool to whoever asks. */
+  /** etcd grants a spool to any gateway that claims it. */
   readonly claimsWithoutCompare?: boolean;
   /** A gateway never learns that its spool was taken over. */
   readonly blindToClaims?: boolean;
@@ -35,7 +36,7 @@ interface Mail {
   readonly id: string;
   rightful: string;
   delivered: number;
-  /** The sender was told 250. */
+  /** The sender received a 250 reply. */
   accepted: boolean;
 }
 
@@ -71,20 +72,20 @@ class Gateway {
   registry: MessageRegistry;
   ownSpool: OwnSpool;
   takeover: Takeover;
-  /** Disk. */
+  /** Persistent state. */
   state: OwnState | null = null;
   readonly mails = new Set<string>();
   readonly copies = new Map<string, Map<number, Set<string>>>();
   readonly notes = new Map<string, Notes>();
   readonly askedUnder = new Map<string, number>();
-  /** Own mails that a claimant granted to another holder, which may not know it. */
+  /** Own messages that a claimant granted to another holder, which may not know yet. */
   readonly granted = new Map<string, Set<string>>();
   readonly promises = new Map<string, bigint>();
   fence: FenceState = { openUntilNs: 0n, askUnless: '', graceMs: 0 };
   view: ClusterView | null = null;
-  /** What the others hold is known; forgotten by a restart. */
+  /** Whether it knows what the others hold; reset by a restart. */
   complete = true;
-  /** Events of an earlier process find another number. */
+  /** Lets events from an earlier process be recognised and ignored. */
   life = 0;
 
   constructor(node: string, world: FencingWorld) {
@@ -101,7 +102,7 @@ class Gateway {
     for (const id of this.mails) this.registry.note(id, null);
   }
 
-  /** Asks all others what they hold, as the comparison does at its start. */
+  /** Asks all the others what they hold, as reconciliation does at its start. */
   async compare(): Promise<void> {
     const { life, node, world, state } = this;
     if (state === null || this.ownSpool.isReturning) return;
@@ -243,7 +244,7 @@ class Gateway {
     for (const id of ids) if (!adopted.has(id)) adopted.set(id, { epoch, to });
   }
 
-  /** As copy-routes.ts does it. */
+  /** Mirrors copy-routes.ts. */
   grant(
     of: string,
     epoch: number,
@@ -319,7 +320,7 @@ export class FencingWorld {
     return 1 + this.random.next(40);
   }
 
-  /** The ledger: a lease is counted from before its question; a new one is told with who owns the spool by then. */
+  /** Mirrors the ledger: a lease counts from before its request, and a new lease is reported with the spool's current owner. */
   async #keepLease(gateway: Gateway): Promise<void> {
     const { node } = gateway;
     if (!this.linked(node, 'engine')) return;
@@ -409,7 +410,7 @@ export class FencingWorld {
     return stands;
   }
 
-  /** A question from one gateway to another; null when it was not answered in time. */
+  /** A call from one gateway to another; null if it times out. */
   ask<T>(from: string, to: string, answer: (other: Gateway) => T): Promise<T | null> {
     return new Promise((resolve) => {
       this.time.after(ANSWER_MS, from, () => resolve(null));
@@ -444,13 +445,13 @@ export class FencingWorld {
     if (answer?.refused) gateway.ownSpool.onDeposed(answer.refused.epoch, answer.refused.owner);
     const isOver = gateway.ownSpool.epoch() !== epoch;
     if (answer === null || answer.refused || isOver || !gateway.ownSpool.mayHold(holder)) {
-      // 451: the sender tries again. A copy that was made nevertheless is nobody's promise.
+      // 451: the sender retries. A copy that was made anyway carries no guarantee.
       this.gateways.get(holder)!.copies.get(node)?.get(epoch)?.delete(id);
       return;
     }
     gateway.mails.add(id);
     gateway.registry.note(id, holder);
-    // Taken over between the copy and our answer: then it is the adopter's from the beginning.
+    // If it was taken over between the copy and our reply, it belongs to the adopter from the start.
     const rightful = this.mails.get(id)?.rightful ?? node;
     this.mails.set(id, { id, rightful, delivered: this.mails.get(id)?.delivered ?? 0, accepted: true });
   }
@@ -464,13 +465,13 @@ export class FencingWorld {
     this.adoptedCount += 1;
   }
 
-  /** Whoever had taken it over is gone: late is worse than twice. */
+  /** The gateway that took it over is gone, and a duplicate is better than a delay. */
   keep(node: string, id: string): void {
     const mail = this.mails.get(id);
     if (mail) mail.rightful = node;
   }
 
-  /** As `send` does it: by the file, or by asking. */
+  /** Mirrors `send`: checks the fence file, or asks. */
   #deliver(gateway: Gateway): void {
     const ids = [...gateway.mails];
     const id = ids[this.random.next(Math.max(1, ids.length))];
@@ -499,7 +500,7 @@ export class FencingWorld {
     });
   }
 
-  /** Faults for a while, then peace until everything has left. */
+  /** Injects faults for a while, then runs without faults until everything is delivered. */
   async run(faultsMs: number, peaceMs: number): Promise<Outcome> {
     const ends = ['engine', ...NODES];
     while (this.time.nowMs < faultsMs) {

@@ -1,8 +1,8 @@
 /**
- * Runs worlds of claims and fencing and prints what happened, one JSON line a world. A program of its own: within
- * node:test every promise is tracked, which makes the worlds ten times slower.
+ * Runs fencing simulations and prints one JSON line for each. It is a separate program because node:test tracks every
+ * promise, which makes the simulations ten times slower.
  *
- *   fencing-worlds.ts <first seed> <last seed> [controls as JSON]       ends early at the first violation with controls
+ *   fencing-worlds.ts <first seed> <last seed> [controls as JSON]       with controls, stops at the first violation
  */
 import { type Controls, FencingWorld } from './fencing-world.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Claims and fencing under partitions, pauses and restarts, with a seed for each world: no gateway begins to deliver a
- * copied mail that another one has adopted, and none is lost. `SEALGATE_SEED=n` runs one world again,
- * `SEALGATE_SEEDS=n` more of them.
+ * Claims and fencing under partitions, pauses and restarts, one simulation per seed: no gateway starts to deliver a
+ * copied message that another has adopted, and none is lost. `SEALGATE_SEED=n` reruns one simulation, and
+ * `SEALGATE_SEEDS=n` runs more.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -32,8 +32,8 @@ async function isSeen(controls: Controls): Promise<boolean> {
   return (await worlds('1', CONTROL_SEEDS, controls)).some(({ violations }) => violations.length > 0);
 }
 
-describe('mails of gateways that are cut off, paused and restarted', () => {
-  it(`are never delivered by whom they were taken from, and never lost (worlds ${first} to ${last})`, async () => {
+describe('messages on gateways that are partitioned, paused and restarted', () => {
+  it(`are never delivered by their former owner, and never lost (seeds ${first} to ${last})`, async () => {
     const outcomes = await worlds(first, last);
     for (const { seed, violations, lost } of outcomes) {
       assert.deepEqual([violations, lost], [[], []], `SEALGATE_SEED=${seed}`);
@@ -49,11 +49,11 @@ describe('mails of gateways that are cut off, paused and restarted', () => {
     );
   });
 
-  it('are, when the engine does not compare the epoch: the check sees it', async () => {
+  it('violate the invariant if etcd does not compare the epoch, and the check notices', async () => {
     assert.ok(await isSeen({ claimsWithoutCompare: true }));
   });
 
-  it('are, when a gateway does not look whether its spool was taken over: the check sees it', async () => {
+  it('violate the invariant if a gateway ignores a takeover of its spool, and the check notices', async () => {
     assert.ok(await isSeen({ blindToClaims: true }));
   });
 });

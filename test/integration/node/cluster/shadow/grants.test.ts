@@ -1,4 +1,4 @@
-/** Several gateways hold copies of one that is gone: each of its mails goes on at one place, whatever answer is lost on its way. */
+/** Several gateways hold copies from a lost gateway: each message continues in exactly one place, whichever response is lost. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,13 +16,13 @@ const WITHIN_MS = 20_000;
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
-/** Gateways that have the mail as their own. */
+/** The gateways that own the message. */
 const whoHas = (id: string): string[] =>
   [...cluster.gateways.values()]
     .filter(({ layout, names }) => names(layout.spoolReady).includes(`${id}.sgf`))
     .map(({ node }) => node);
 
-/** The answers of `c`, which has the spool of `a` since epoch 2. */
+/** The responses of `c`, which has owned the spool of `a` since epoch 2. */
 function claimant(t: TestContext): {
   readonly store: CopyStore;
   readonly notes: OwnerNotes;
@@ -62,7 +62,7 @@ function claimant(t: TestContext): {
 }
 
 describe('a gateway that has taken over another one', () => {
-  it('keeps a copy that it has noted as its own, though the owner had asked to discard it', async (t) => {
+  it('keeps a copy that it has recorded as adopted, although the owner asked to discard it', async (t) => {
     const { store, notes, ask } = claimant(t);
     const [id, other] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
     for (const one of [id, other]) await store.put('a', 1, one, Readable.from([Buffer.from('mail')]), 4);
@@ -79,7 +79,7 @@ describe('a gateway that has taken over another one', () => {
     assert.deepEqual(await ask('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
   });
 
-  it('grants a mail to one holder, and says so to an owner who asks meanwhile', async (t) => {
+  it('grants a message to one holder, and says so to an owner that asks meanwhile', async (t) => {
     const { ask } = claimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     const [toB, toD, toA] = await Promise.all([
@@ -98,8 +98,8 @@ describe('a gateway that has taken over another one', () => {
   });
 });
 
-describe('a mail that was granted to its holder', () => {
-  it('is not lost when the holder has not heard so before the owner is back', async () => {
+describe('a message that was granted to its holder', () => {
+  it('is not lost if the owner returns before the holder learns of the grant', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const ids: string[] = [];

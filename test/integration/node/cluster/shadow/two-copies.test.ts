@@ -71,7 +71,7 @@ describe('waiting messages', { concurrency: true }, () => {
     assert.deepEqual(heldFor(world, ids[0]!), [HELD]);
   });
 
-  it('get a copy from the quarantined file when they are older than the cluster, or are named', async (t) => {
+  it('are copied from the quarantined file if they predate the cluster, or else are reported', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     await world.stop('b');
     const [held, deferred] = [await world.accept('a', HELD), await world.accept('a', LATER)];
@@ -134,7 +134,7 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     assert.deepEqual(heldFor(world, id), [HELD_TOO]);
   });
 
-  it('or bounced is known from the event log when the holder was not told', async (t) => {
+  it('or bounced is learnt from the event log if the holder was not notified', async (t) => {
     const cluster = await FakeCluster.of(['a', 'b']);
     t.after(() => cluster.remove());
     const id = newSpoolId('a', 1, Date.now());
@@ -177,7 +177,7 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
     await world.accept('a', LATER);
   });
 
-  it('loses none either when its epoch has moved on', async (t) => {
+  it('loses none if its epoch has advanced either', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     const restore = await world.backUp('a');
     const id = await world.accept('a', HELD);

@@ -1,4 +1,4 @@
-/** Time that only events move: a seeded world of nodes that can be paused, with promises that are kept by events. */
+/** Event-driven virtual time: a seeded simulation of nodes that can be paused, whose promises are resolved by events. */
 
 export interface Random {
   /** [0, below) */
@@ -37,7 +37,7 @@ export class VirtualTime {
     return BigInt(Math.floor(this.nowMs * 1000)) * 1000n;
   }
 
-  /** `node`: it happens there, so not while that is paused; null: in the world. */
+  /** `node`: the event runs on that node, and so not while it is paused. Null for a global event. */
   after(ms: number, node: string | null, run: () => void): void {
     this.#push({ atMs: this.nowMs + ms, serial: this.#serial++, node, run });
   }
@@ -76,7 +76,7 @@ export class VirtualTime {
         continue;
       }
       event.run();
-      // What awaited the event goes on before the next one.
+      // Let the code that awaited this event run before the next event.
       for (let turns = 0; turns < 12; turns++) await null;
     }
     this.nowMs = endMs;

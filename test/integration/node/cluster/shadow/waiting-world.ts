@@ -56,7 +56,7 @@ export class WaitingWorld {
     );
   }
 
-  /** Recipients that neither are quarantined nor deferred have the message when this resolves. */
+  /** When this resolves, every recipient that is neither quarantined nor deferred has the message. */
   async accept(node: string, ...recipients: string[]): Promise<string> {
     const id = newSpoolId(node, this.cluster.spoolOf(node).epoch, Date.now());
     await this.cluster.at(node).accept(id, Buffer.from(recipients.join(',')));

@@ -1,4 +1,4 @@
-/** An extension adds ciphers that OpenSSL reads and writes, too; one that is broken or another one than was trusted stops the start. */
+/** An extension adds ciphers that interoperate with OpenSSL. One that is broken, or is not the trusted file, prevents start-up. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -60,7 +60,7 @@ describe('the extension that the documentation shows', () => {
     assert.deepEqual(await opened(theirs), { algorithms: ['Camellia-256-CBC', 'RSA'], content: CONTENT });
   });
 
-  it('encrypts with ChaCha20-Poly1305 (RFC 8103), and a changed octet is found', async () => {
+  it('encrypts with ChaCha20-Poly1305 (RFC 8103), and detects a changed byte', async () => {
     const cms = envelopeFor('own-chacha');
     assert.deepEqual((await opened(cms)).content, CONTENT);
     const changed = Buffer.from(cms);
@@ -69,7 +69,7 @@ describe('the extension that the documentation shows', () => {
   });
 });
 
-describe('an extension that must not be used stops the start, and the message names the line', () => {
+describe('an unusable extension prevents start-up, and the error gives the line', () => {
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-extension-'));
@@ -86,7 +86,7 @@ describe('an extension that must not be used stops the start, and the message na
   };
   const example = readFileSync(EXAMPLE, 'utf8');
 
-  it('unless it is good', () => tried(example));
+  it('unless it is valid', () => tried(example));
   for (const [what, source, message] of [
     ['a fault in its text', 'export default {', /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/],
     ['no description', 'export const version = 1;', /its default export is wrong/],
@@ -108,7 +108,7 @@ describe('an extension that must not be used stops the start, and the message na
     ],
   ] as const)
     it(`for ${what}`, () => assert.throws(() => tried(source), message));
-  it('for another sum than the settings have', () =>
+  it('for a checksum that differs from the settings', () =>
     assert.throws(
       () => tried(example, { sha256: '0'.repeat(64) }),
       /its SHA-256 is [0-9a-f]{64}, which does not match/,

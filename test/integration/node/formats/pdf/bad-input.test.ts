@@ -1,7 +1,8 @@
 /**
- * Bad input for PDFs: each ends in a whole PDF, nothing lost, nothing done twice as much.
+ * Bad input for PDFs: each case yields a complete PDF, with nothing lost and no excessive work.
  *
- * SEALGATE_FUZZ_SEED makes another run, SEALGATE_FUZZ_SECONDS a longer one; a failure prints its seed and its HTML.
+ * SEALGATE_FUZZ_SEED selects another run, and SEALGATE_FUZZ_SECONDS a longer one. A failure prints its seed and its
+ * HTML.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -22,7 +23,7 @@ import {
 const HTML = 'text/html; charset=utf-8';
 const seed = fuzzSeed(2026);
 
-/** Without the text in the message: it may have a megabyte. */
+/** The failure message omits the text, which may be a megabyte long. */
 const says = (text: string, words: RegExp) =>
   assert.ok(words.test(text), `${words} is not in ${text.slice(-300)}`);
 
@@ -34,7 +35,7 @@ function looked(mail: Buffer, draw = true): { text: string; attachments: string[
   });
 }
 
-describe('bombs of markup', () => {
+describe('markup bombs', () => {
   it('nested ten thousand deep, in any element', () => {
     for (const tag of ['div', 'table><tr><td', 'blockquote', 'ul><li', 'b', 'span style="padding:9px"']) {
       const { text } = looked(textMail('Deep', `${`<${tag}>`.repeat(10_000)}bottom`, HTML));
@@ -42,7 +43,7 @@ describe('bombs of markup', () => {
     }
   });
 
-  it('of a hundred thousand elements are cut, and attached whole', () => {
+  it('of a hundred thousand elements are truncated, and attached in full', () => {
     const html = `<p>start</p>${'<b></b>'.repeat(100_000)}<p>end</p>`;
     const { text, attachments } = looked(textMail('Many', html, HTML));
     says(text, /start/);
@@ -50,7 +51,7 @@ describe('bombs of markup', () => {
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
-  it('of a table with a million columns, rows that reach far, and widths of nonsense', () => {
+  it('of a table with a million columns, huge row spans and nonsensical widths', () => {
     const cell =
       '<td colspan="1000000" rowspan="1000000" width="99999999" style="padding:99999px;margin:-9e9px;width:1e99px">x</td>';
     const { text } = looked(
@@ -78,7 +79,7 @@ describe('bombs of markup', () => {
     assert.deepEqual(attachments, ['Subject.txt']);
   });
 
-  it('of a thousand and one pages: all pages are there, and the text whole beside them', () => {
+  it('of a thousand and one pages: all pages are there, and the full text is attached', () => {
     const { pages, text, attachments } = looked(textMail('Book', '<p>line</p>'.repeat(35_000), HTML), false);
     assert.ok(pages > 990 && pages < 1_010, `${pages} pages`);
     says(text, /too long to show in full/);
@@ -93,13 +94,13 @@ describe('bombs of markup', () => {
   });
 });
 
-describe('pictures that lie', () => {
+describe('malformed images', () => {
   const chunk = (kind: string, body: Buffer): Buffer => {
     const out = Buffer.alloc(12 + body.length);
     out.writeUInt32BE(body.length, 0);
     out.write(kind, 4, 'latin1');
     body.copy(out, 8);
-    return out; // The checksum is not looked at by this reader.
+    return out; // This parser ignores the checksum.
   };
   const png = (width: number, height: number, data: Buffer, bits = 8, type = 2): Buffer => {
     const head = Buffer.alloc(13);
@@ -110,7 +111,7 @@ describe('pictures that lie', () => {
     return Buffer.concat([start, chunk('IHDR', head), chunk('IDAT', data), chunk('IEND', Buffer.alloc(0))]);
   };
 
-  it('about their size are not drawn', () => {
+  it('with a false size are not drawn', () => {
     const ok = deflateSync(Buffer.alloc(2 * (1 + 6)));
     assert.ok(readImage(png(2, 2, ok)));
     assert.equal(readImage(png(2_000_000, 2_000_000, ok)), null, 'no memory for a claim');
@@ -137,7 +138,7 @@ describe('pictures that lie', () => {
       assert.ok(readImage(pdfFixture(name)), name);
   });
 
-  it('never make the reader throw', () => {
+  it('never make the parser throw', () => {
     const whole = ['logo.png', 'interlaced.png', 'palette.png', 'photo.jpg', 'dot.gif'].map(pdfFixture);
     const edit = fc.tuple(fc.nat(), fc.nat(255));
     const property = fc.property(
@@ -155,7 +156,7 @@ describe('pictures that lie', () => {
     fc.assert(property, { seed, numRuns: 400 });
   });
 
-  it('are attached where they cannot be shown', () => {
+  it('are attached if they cannot be shown', () => {
     const mail = mailOf('Pictures', 'multipart/related', [
       part(['Content-Type: text/html'], '<p>See <img src="cid:a" alt="the fracture"></p>'),
       part(['Content-Type: image/webp; name="x.webp"', 'Content-ID: <a>'], Buffer.from('RIFF....WEBPVP8 ')),
@@ -167,7 +168,7 @@ describe('pictures that lie', () => {
 });
 
 describe('attachments', () => {
-  it('five hundred of them, many with one name, are all there', () => {
+  it('are all there, even five hundred with many duplicate names', () => {
     const parts = Array.from({ length: 500 }, (_, i) =>
       part(
         ['Content-Type: application/octet-stream', 'Content-Disposition: attachment; filename="same.bin"'],
@@ -187,7 +188,7 @@ describe('attachments', () => {
     );
   });
 
-  it('with names and types made to harm have harmless ones', () => {
+  it('with malicious names and types get harmless ones', () => {
     const names = [
       '../../../etc/cron.d/x',
       'C:\\\\autoexec.bat',
@@ -211,7 +212,7 @@ describe('attachments', () => {
 });
 
 describe('texts', () => {
-  it('of an unknown charset, a wrong one, or none', () => {
+  it('with an unknown, wrong or missing charset', () => {
     const mail = (charset: string, octets: Buffer, type = 'text/plain') =>
       mailOf('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], octets)]);
     const utf8 = Buffer.from('Grüße aus Köln');
@@ -231,7 +232,7 @@ describe('texts', () => {
     );
   });
 
-  it('in a subject or a name end no line and no string', () => {
+  it('in a subject or a name cannot end a line or a string', () => {
     const mail = textMail('=?utf-8?Q?a=0D=0Ab=29_=3E=3E_endobj_=28=5C?=', 'text', 'text/plain');
     const { text } = looked(mail);
     says(text, /a b\) >> endobj \(\\/);
@@ -244,7 +245,7 @@ describe('texts', () => {
 });
 
 describe('mutated HTML', () => {
-  it('makes a PDF that qpdf finds right, whatever it is', () => {
+  it('always yields a PDF that qpdf accepts', () => {
     const sources = ['outlook.html', 'newsletter.html', 'thread.html', 'hebrew.html', 'broken.html'].map(
       (name) => pdfFixture(name).toString(),
     );

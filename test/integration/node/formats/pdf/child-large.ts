@@ -1,6 +1,6 @@
 /**
- * Child of large.test.ts: a mail with one attachment of the given size becomes a PDF that is only hashed; prints what
- * memory grew by.
+ * Child process of large.test.ts: converts a message with one attachment of the given size to a PDF, which is only
+ * hashed, and prints the memory growth.
  */
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
@@ -24,7 +24,7 @@ const tail = Buffer.from('\r\n--bound--\r\n');
 const lines = Math.ceil(sizeBytes / LINE.length);
 const piece = Buffer.concat(Array.from({ length: PIECE_LINES }, () => LINE));
 
-/** Octets that are made when they are asked for: nothing of the mail is in memory. */
+/** Bytes are generated on demand, so none of the message is in memory. */
 const octets: Octets = {
   sizeBytes: head.length + lines * LINE.length + tail.length,
   slice: (start, end) => Buffer.concat([...octets.chunks(start, end)].map((p) => Uint8Array.from(p))),

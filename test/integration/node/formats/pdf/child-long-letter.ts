@@ -1,4 +1,4 @@
-/** Child of long-letters.test.ts: a letter of a million characters becomes a PDF; prints how many pages it has. */
+/** Child process of long-letters.test.ts: converts a message of a million characters to a PDF, and prints its page count. */
 import type { Buffer } from 'node:buffer';
 import { htmlMail, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 

@@ -1,6 +1,4 @@
-/**
- * HTML mails in a PDF: what is seen, in which order, and what never is.
- */
+/** HTML messages in a PDF: what is shown, in which order, and what never is. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { htmlMail, pdfFixture, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
@@ -38,8 +36,8 @@ function inOrder(text: string, ...words: string[]): void {
   }
 }
 
-describe('an HTML mail in the PDF', () => {
-  it('of a word processor: lists, a table of values, the picture of the signature', () => {
+describe('an HTML message in the PDF', () => {
+  it('from a word processor: lists, a data table, the signature image', () => {
     const { text, tags, attachments, pictures } = fixture('outlook.html');
     inOrder(
       text,
@@ -56,7 +54,7 @@ describe('an HTML mail in the PDF', () => {
     assert.deepEqual(attachments, ['Image.gif', 'Image.jpg'], 'what the text does not show is not lost');
   });
 
-  it('of a newsletter: arranged by tables, which are no tables to a screen reader', () => {
+  it('from a newsletter: layout tables, which are not tagged as tables for screen readers', () => {
     const { text, tags, clear } = fixture('newsletter.html');
     inOrder(
       text,
@@ -72,7 +70,7 @@ describe('an HTML mail in the PDF', () => {
     assert.match(clear, /0\.173 0\.243 0\.314 rg/, 'the dark bar is drawn');
   });
 
-  it('of a thread: quotations, code, numbers of lists, raised and lowered text', () => {
+  it('from a thread: quotations, code, list numbers, superscript and subscript', () => {
     const { text, tags } = fixture('thread.html');
     inOrder(
       text,
@@ -96,7 +94,7 @@ describe('an HTML mail in the PDF', () => {
     assert.match(tags, /TH/);
   });
 
-  it('that is broken shows its text and nothing that is none', () => {
+  it('that is malformed shows its text and nothing else', () => {
     const { text, clear, attachments } = fixture('broken.html');
     inOrder(text, 'one', 'two', 'bold both', 'another', 'red & large', 'White text', 'Press', 'quoted');
     assert.doesNotMatch(text, /script text|svg text|hidden|evil\.example\/ /);
@@ -122,7 +120,7 @@ describe('an HTML mail in the PDF', () => {
     assert.equal(clear.match(/\/S \/URI/g)?.length, 1, 'only the button acts');
   });
 
-  it('can be read whatever colours it asks for', () => {
+  it('is legible whatever colours it specifies', () => {
     const { clear } = seen(
       '<p style="color:#fefefe">pale</p><div style="background:#000"><p style="color:#111">dark</p></div>',
     );
@@ -130,7 +128,7 @@ describe('an HTML mail in the PDF', () => {
     assert.doesNotMatch(clear, /0\.067 0\.067 0\.067 rg/);
   });
 
-  it('hides what the mail hides', () => {
+  it('hides what the message hides', () => {
     const hidden = [
       'style="display:none"',
       'style="visibility:hidden"',

@@ -1,13 +1,11 @@
-/**
- * A mail of 50 MB becomes a PDF with flat memory, measured in a child.
- */
+/** A 50 MB message is converted to a PDF with constant memory, measured in a child process. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const MB = 1024 * 1024;
-/** A process may take 150 MB more than at rest. V8 collects pieces outside its heap only when they are 64 MB. */
+/** A process may use 150 MB more than when idle. V8 collects off-heap buffers only once they reach 64 MB. */
 const GROWN_BYTES_MAX = 128 * MB;
 
 const child = fileURLToPath(new URL('child-large.ts', import.meta.url));
@@ -16,8 +14,8 @@ function made(sizeBytes: number): { written: number; grownBytes: number } {
   return JSON.parse(execFileSync(process.execPath, [child, String(sizeBytes)], { encoding: 'utf8' }));
 }
 
-describe('a mail of 50 MB', () => {
-  it('becomes a PDF of its content in pieces; 150 MB take no more memory', () => {
+describe('a message of 50 MB', () => {
+  it('is converted to a PDF in chunks, and 150 MB needs no more memory', () => {
     for (const size of [50 * MB, 150 * MB]) {
       const { written, grownBytes } = made(size);
       assert.ok(written > size * 0.7 && written < size, `${written} octets`);

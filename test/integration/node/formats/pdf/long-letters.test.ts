@@ -1,6 +1,6 @@
 /**
- * Letters of a megabyte and more become a PDF within the memory of a worker, each in a child with that much; and within
- * the time of one.
+ * Texts of a megabyte and more are converted to a PDF within a worker's time and memory limits, each in a child process
+ * with that much memory.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -18,7 +18,7 @@ import { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const child = fileURLToPath(new URL('child-long-letter.ts', import.meta.url));
-/** `protect.workerMemoryMb` by default is 256, and eight mails share it. */
+/** `protect.workerMemoryMb` defaults to 256, which eight messages share. */
 const HEAP_MB = 160;
 
 function drawn(kind: string): { pages: number } {
@@ -28,15 +28,15 @@ function drawn(kind: string): { pages: number } {
   );
 }
 
-describe('a letter of hundreds of pages', () => {
+describe('a message of hundreds of pages', () => {
   for (const kind of ['links', 'arabic', 'table']) {
-    it(`with ${kind} is drawn in the memory of a worker`, () => {
+    it(`with ${kind} is rendered within a worker's memory`, () => {
       const { pages } = drawn(kind);
       assert.ok(pages > 100, `${pages} pages`);
     });
   }
 
-  it('is cut when its time is over, also in the PDF of the next recipient, which has a beginning, too', () => {
+  it("is truncated when time runs out, and the next recipient's PDF still has its beginning", () => {
     const parsed = parseMime(octetsOf(textMail('x', 'x')));
     assert.ok(parsed.kind === 'continue');
     const entity = parsed.mail;
@@ -71,7 +71,7 @@ describe('a letter of hundreds of pages', () => {
   });
 });
 
-describe('portions of a letter', () => {
+describe('chunks of a message', () => {
   const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY)]);
   const textIn = (block: Block): string => {
     if (block.kind === 'paragraph')
@@ -98,7 +98,7 @@ describe('portions of a letter', () => {
     rows: rows.map((children) => ({ cells: [cell(children)], background: null })),
   });
 
-  it('hold all of it, whatever it is nested in', () => {
+  it('contain all of it, however it is nested', () => {
     const quoted: Block = {
       kind: 'box',
       tag: 'BlockQuote',
@@ -124,13 +124,13 @@ describe('portions of a letter', () => {
     }
   });
 
-  it('keep what is behind the text of a table that is taken apart', () => {
+  it('keep the background of a table that is split', () => {
     const [first] = [...portionsOf([table([[text(150_000)]])])][0]!;
     assert.ok(first?.kind === 'box');
     assert.deepEqual(first.style.background, [0, 0, 0]);
   });
 
-  it('leave a table of thirty pages as it is', () => {
+  it('leave a table of thirty pages unchanged', () => {
     const whole = table(Array.from({ length: 50 }, () => [text(1_000)]));
     assert.deepEqual([...portionsOf([whole])], [[whole]]);
   });

@@ -1,6 +1,4 @@
-/**
- * A mail as an encrypted PDF, read by other people's programs.
- */
+/** A message as an encrypted PDF, read by third-party programs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -32,7 +30,7 @@ const MAIL = mailOf('Your results, Kilimanjaro', 'multipart/mixed', [
   ),
 ]);
 
-describe('the PDF of a mail', () => {
+describe('the PDF of a message', () => {
   for (const algorithm of ['aes-256', 'aes-128'] as const) {
     it(`is read by every program with the password, and is ${algorithm}`, async () => {
       const password = 'Wolke-Anker-7';
@@ -73,7 +71,7 @@ describe('the PDF of a mail', () => {
     });
   }
 
-  it('is closed to a wrong password, to none, and to the password of another PDF', async () => {
+  it('does not open with a wrong password, with none, or with the password of another PDF', async () => {
     const pdf = pdfOf(MAIL);
     withPdf(pdf, (disk) => {
       for (const wrong of ['', 'wrong', PASSWORD.toLowerCase(), `${PASSWORD} `]) {
@@ -99,7 +97,7 @@ describe('the PDF of a mail', () => {
       const pdf = pdfOf(textMail('Any', 'The word is Samarkand.'), { password });
       const look = (disk: PdfOnDisk) => {
         assert.equal(disk.run('qpdf', ['--check', disk.path]).status, 0, password);
-        // Poppler's programs take 32 octets from the command line.
+        // Poppler's tools accept only 32 bytes on the command line.
         if (Buffer.byteLength(password) <= 32) assert.ok(disk.text().includes('Samarkand'), password);
       };
       withPdf(pdf, look, password);
@@ -107,12 +105,12 @@ describe('the PDF of a mail', () => {
     }
   });
 
-  it('opens with the one form of a password, however it was typed (SASLprep, RFC 4013)', () => {
+  it('opens with the normalised password, however it was typed (SASLprep, RFC 4013)', () => {
     const pdf = pdfOf(textMail('Any', 'The word is Samarkand.'), { password: 'ﬁle\u00a0cafe\u0301\u00ad' });
     withPdf(pdf, (disk) => assert.ok(disk.text().includes('Samarkand')), 'file café');
   });
 
-  it('refuses a password that cannot be one', () => {
+  it('rejects an invalid password', () => {
     const refusal = (password: string, algorithm: 'aes-256' | 'aes-128' = 'aes-256') => {
       const made = makePdf(requestFor(MAIL, { password, algorithm }));
       return 'refused' in made ? made.refused : null;
@@ -125,7 +123,7 @@ describe('the PDF of a mail', () => {
     assert.equal(refusal('x'.repeat(33), 'aes-128'), 'too-long');
   });
 
-  it('shows nothing of the mail outside of its encryption: no word, no name, no type, no structure', () => {
+  it('reveals nothing outside the encryption: no text, name, type or structure', () => {
     for (const algorithm of ['aes-256', 'aes-128'] as const) {
       const pdf = pdfOf(MAIL, { algorithm, password: 'Wolke-Anker-7', attachOriginal: true });
       const octets = pdf.toString('latin1');
@@ -166,7 +164,7 @@ describe('the PDF of a mail', () => {
     }
   });
 
-  it('differs each time it is made: no key, vector or identifier is used twice', () => {
+  it('differs each time: no key, IV or identifier is reused', () => {
     const [one, two] = [pdfOf(MAIL), pdfOf(MAIL)];
     const entries = (pdf: Buffer) =>
       [...pdf.toString('latin1').matchAll(/\/(?:O|U|OE|UE|Perms) (<[0-9a-f]+>)/g)].map((m) => m[1]);
@@ -174,7 +172,7 @@ describe('the PDF of a mail', () => {
     for (const entry of entries(one)) assert.ok(!entries(two).includes(entry));
   });
 
-  it('has one link, the button, and nothing else that acts', () => {
+  it('has one link, the button, and no other active content', () => {
     withPdf(pdfOf(MAIL), (disk) => {
       const clear = disk.opened();
       assert.equal(clear.match(/\/S \/URI/g)?.length, 1);
@@ -211,7 +209,7 @@ describe('the PDF of a mail', () => {
     });
   });
 
-  it('speaks four languages', () => {
+  it('is available in four languages', () => {
     const buttons = {
       en: 'Reply securely',
       de: 'Sicher antworten',
@@ -231,7 +229,7 @@ describe('the PDF of a mail', () => {
     }
   });
 
-  it('leads to the letter itself, with words of its own, where it is read online', () => {
+  it('links to the message itself, with different wording, if it is read online', () => {
     const reply = { address: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensLetter: true as const };
     withPdf(pdfOf(MAIL, { reply }), (disk) => {
       const text = disk.text();
@@ -239,7 +237,7 @@ describe('the PDF of a mail', () => {
     });
   });
 
-  it('puts nothing into a template but its words, once', () => {
+  it("substitutes only the template's placeholders, once", () => {
     const mail = textMail('{company} {{7*7}} {constructor}', 'Hello.');
     const standard = standardTemplate('Lake Clinic', 'en');
     const texts = { ...standard.texts, cover: 'About {subject}, {nothing}, {__proto__}.' };
@@ -249,7 +247,7 @@ describe('the PDF of a mail', () => {
     });
   });
 
-  it('is whole for a mail without any text: the message itself is attached', () => {
+  it('is complete for a message without text: the message itself is attached', () => {
     const mail = mailOf('Sealed', 'application/pkcs7-mime', ['']);
     withPdf(pdfOf(mail), (disk) => {
       disk.check();

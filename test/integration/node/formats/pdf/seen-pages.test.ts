@@ -1,4 +1,4 @@
-/** How a page looks: blank lines, photographs the right way up, names of any direction beside ours. Pixels by poppler. */
+/** Page appearance: blank lines, photo orientation, and right-to-left names next to our text. Rendered by poppler. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import {
   withPdf,
 } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
-/** The words of the mail's first page with their places, in points from the top. */
+/** The words on the message's first page, with their positions in points from the top. */
 function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
   return withPdf(pdfOf(mail), (disk) => {
     const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
@@ -30,7 +30,7 @@ const distance = (html: string): number => {
   return found.find(({ word }) => word === 'below')!.y - found.find(({ word }) => word === 'above')!.y;
 };
 
-describe('an empty line of an HTML mail', () => {
+describe('an empty line in an HTML message', () => {
   const one = distance('<div>above</div><div>below</div>');
   for (const [name, html, lines] of [
     ['of Apple Mail and Gmail', '<div>above</div><div><br></div><div>below</div>', 2],
@@ -44,7 +44,7 @@ describe('an empty line of an HTML mail', () => {
     ['at the end of a block', '<div>above<br><br></div><div>below</div>', 2],
     ['not behind the last line', '<div>above<br></div><div>below</div>', 1],
   ] as const) {
-    it(`is there: ${name}`, () => {
+    it(`is kept: ${name}`, () => {
       assert.ok(
         Math.abs(distance(html) - lines * one) < 1,
         `${distance(html)} points, not ${lines} × ${one}`,
@@ -53,8 +53,8 @@ describe('an empty line of an HTML mail', () => {
   }
 });
 
-describe('empty lines at the end of a mail', () => {
-  it('make no page of their own', () => {
+describe('empty lines at the end of a message', () => {
+  it('do not create an extra page', () => {
     for (const end of ['<div><br></div>'.repeat(60), '<br>'.repeat(60), `<p>${'<br>'.repeat(60)}</p>`])
       withPdf(pdfOf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
         assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
@@ -62,7 +62,7 @@ describe('empty lines at the end of a mail', () => {
   });
 });
 
-/** A picture with a red bar at its top, as a camera stores it that was held in another way. */
+/** An image with a red bar at the top, as stored by a camera that was rotated. */
 function photo(orientation: number): Buffer {
   const template = { ...standardTemplate('', 'en'), accent: '#ff0000' };
   const plain = withPdf(pdfOf(textMail('x', 'x'), { template }), (disk) => {
@@ -76,7 +76,7 @@ function photo(orientation: number): Buffer {
   return Buffer.concat([plain.subarray(0, 2), head, content, plain.subarray(2)]);
 }
 
-/** At which side of the picture its bar is seen. */
+/** The side of the image on which the bar appears. */
 function barOf(mail: Buffer): string {
   return withPdf(pdfOf(mail), (disk) => {
     disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
@@ -104,7 +104,7 @@ function barOf(mail: Buffer): string {
 describe('a photograph', () => {
   const sides = ['top', 'top', 'bottom', 'bottom', 'left', 'right', 'right', 'left'];
   for (const [i, side] of sides.entries()) {
-    it(`is turned as its Exif orientation ${i + 1} says (its first row is seen at the ${side})`, () => {
+    it(`is rotated according to its Exif orientation ${i + 1} (its first row appears at the ${side})`, () => {
       const mail = mailOf('Photo', 'multipart/related', [
         part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
         part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
@@ -113,7 +113,7 @@ describe('a photograph', () => {
     });
   }
 
-  it('as high as a page stands below the heading, not behind an empty page', () => {
+  it('that is as tall as a page appears below the heading, not after an empty page', () => {
     const flyer = '<img src="cid:logo@klinik" width="1080" height="1350">';
     for (const html of [
       flyer,
@@ -127,14 +127,14 @@ describe('a photograph', () => {
   });
 });
 
-describe('names of people who write from right to left', () => {
+describe('right-to-left names', () => {
   const HEBREW = 'לילה חסן';
   const mail = (head: string) =>
     Buffer.from(
       `From: Ada <ada@clinic.example>\r\n${head}\r\nContent-Type: text/plain; charset=utf-8\r\n\r\nx`,
     );
 
-  it('leave the addresses beside them in their order', () => {
+  it('leave the order of adjacent addresses intact', () => {
     const found = wordsOf(
       mail(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
     );
@@ -146,7 +146,7 @@ describe('names of people who write from right to left', () => {
     assert.ok(yamada!.y > leila!.y || yamada!.x > leila!.x);
   });
 
-  it('and marks of direction turn no word of ours around', () => {
+  it('and directional marks do not reverse any of our text', () => {
     const RLO = '\u202e';
     const found = wordsOf(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
       ({ word }) => word,

@@ -1,4 +1,4 @@
-/** What a mail program shows beside the text: pictures, invitations, forwarded mails; in their order. */
+/** What a mail client shows besides the text, in order: images, invitations and forwarded messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Language } from '#domain/kernel/language.ts';
@@ -29,8 +29,8 @@ const photo = (disposition: string) =>
     pdfFixture('photo.jpg'),
   );
 
-describe('a picture of a mail without HTML', () => {
-  it('stands where it was put between the words, and is a file as well', () => {
+describe('an image in a message without HTML', () => {
+  it('appears at its place in the text, and is also attached', () => {
     for (const disposition of ['inline', '']) {
       const mail = mailOf('Photo', 'multipart/mixed', [text('before'), photo(disposition), text('behind')]);
       const { pictures, attachments } = seen(mail);
@@ -41,7 +41,7 @@ describe('a picture of a mail without HTML', () => {
     }
   });
 
-  it('that is sent as a file is one', () => {
+  it('that is sent as an attachment stays one', () => {
     assert.equal(seen(mailOf('Photo', 'multipart/mixed', [text('before'), photo('attachment')])).pictures, 0);
   });
 });
@@ -83,7 +83,7 @@ describe('an invitation', () => {
     assert.deepEqual(attachments, ['invitation.ics']);
   });
 
-  it('in other forms: in UTC, for whole days, again and again, cancelled, in other languages', () => {
+  it('in other forms: in UTC, all-day, recurring, cancelled, in other languages', () => {
     assert.match(invited(['DTSTART:20270112T130000Z', 'DURATION:PT30M']).text, /13:00.{1,3}13:30 \(UTC\)/);
     const days = invited(
       ['DTSTART;VALUE=DATE:20270112', 'DTEND;VALUE=DATE:20270114', 'RRULE:FREQ=YEARLY'],
@@ -100,7 +100,7 @@ describe('an invitation', () => {
   });
 });
 
-describe('a forwarded mail', () => {
+describe('a forwarded message', () => {
   const forwarded = (subject: string, parts: readonly string[], fileName = '; filename="mail.eml"') =>
     part(
       ['Content-Type: message/rfc822', `Content-Disposition: attachment${fileName}`],
@@ -115,7 +115,7 @@ describe('a forwarded mail', () => {
     Buffer.from('%PDF'),
   );
 
-  it('is read below the text, with its heading; its files are files of the whole', () => {
+  it('appears below the text with its header, and its attachments are attached to the PDF', () => {
     const { text: words, attachments } = seen(
       mailOf('Fwd', 'multipart/mixed', [
         text('For your information.'),
@@ -129,12 +129,12 @@ describe('a forwarded mail', () => {
     assert.deepEqual([...attachments].sort(), ['decision.pdf', 'mail.eml']);
   });
 
-  it('without a name of its own is called by its subject', () => {
+  it('without a file name is named after its subject', () => {
     const mail = mailOf('Fwd', 'multipart/mixed', [text('See below.'), forwarded('Decision', [html], '')]);
     assert.deepEqual(seen(mail).attachments, ['Decision.eml']);
   });
 
-  it('also when it forwards another one', () => {
+  it('is also shown if it forwards another one', () => {
     const inner = forwarded('Inner', [text('the oldest words')]);
     assert.match(
       seen(mailOf('Fwd', 'multipart/mixed', [forwarded('Outer', [text('older words'), inner])])).text,
@@ -143,7 +143,7 @@ describe('a forwarded mail', () => {
   });
 });
 
-describe('letters of Word', () => {
+describe('messages from Word', () => {
   const htmlOf = (body: string) =>
     seen(
       mailOf('Word', 'multipart/mixed', [
@@ -151,7 +151,7 @@ describe('letters of Word', () => {
       ]),
     ).text;
 
-  it('have the bullets that are meant', () => {
+  it('have the intended bullets', () => {
     const bullet = (font: string, letter: string) =>
       `<p><span style='font-family:${font}'><span style='mso-list:Ignore'>${letter}<span style='font:7.0pt "Times New Roman"'>&nbsp; </span></span></span>item</p>`;
     const words = htmlOf(
@@ -162,21 +162,21 @@ describe('letters of Word', () => {
     assert.match(words, /▪ item ➢ item ✓ item ❑ item ➢ item • item • item/);
   });
 
-  it('have the signs that are meant, and the letters behind them', () => {
+  it('have the intended symbols, and the text after them', () => {
     const words = htmlOf(
       '<p>5 <span style="font-family:Symbol">£</span> x, angle <font face="Symbol">a</font>, on <span style="font-family:Wingdings">à</span> à la carte</p>',
     );
     assert.match(words, /5 ≤ x, angle α, on → à la carte/);
   });
 
-  it('are parted between words where a line that was not to wrap is longer than the page', () => {
+  it('are broken between words if a non-wrapping line is wider than the page', () => {
     const words = htmlOf(
       `<div style="white-space:nowrap">${'<span>wonderful words </span>'.repeat(40)}</div>`,
     );
     assert.equal(words.match(/wonderful words/g)?.length, 40);
   });
 
-  it('keep an amount and its currency in one line', () => {
+  it('keep an amount and its currency on one line', () => {
     const lines = (style: string) =>
       withPdf(
         pdfOf(

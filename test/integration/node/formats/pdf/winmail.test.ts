@@ -1,4 +1,4 @@
-/** A PDF shows the text of Outlook's `winmail.dat` and holds its files. */
+/** A PDF shows the text of Outlook's `winmail.dat` and contains its files. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
@@ -17,11 +17,11 @@ const NAMED = [
 ];
 const mail = (parts: string[], file = WINMAIL): Buffer =>
   mailOf('Prices', 'multipart/mixed', [...parts, part(NAMED, file)]);
-/** As the mail line asks for it. */
+/** As the pipeline requests it. */
 const pdfOfOutlook = (given: Buffer): Buffer => pdfOf(given, unpackedForPdf(requestFor(given)));
 
 describe('winmail.dat in a PDF', () => {
-  it('becomes the files that are in it', () => {
+  it('is replaced by the files that it contains', () => {
     const text = part(['Content-Type: text/plain; charset=utf-8'], 'Grüße aus Outlook');
     withPdf(pdfOfOutlook(mail([text])), (disk) => {
       disk.check();
@@ -31,11 +31,11 @@ describe('winmail.dat in a PDF', () => {
     });
   });
 
-  it('that holds the whole mail shows its text', () => {
+  it('that contains the whole message shows its text', () => {
     withPdf(pdfOfOutlook(mail([])), (disk) => assert.match(disk.text(), /Grüße aus Outlook/));
   });
 
-  it('stays as it is when it is cut off or none', () => {
+  it('is left unchanged if it is truncated or not TNEF', () => {
     for (const file of [WINMAIL.subarray(0, -12), Buffer.from('no such thing')])
       withPdf(pdfOfOutlook(mail([part(['Content-Type: text/plain'], 'x')], file)), (disk) => {
         assert.deepEqual(disk.attachment('winmail.dat'), file);

@@ -1,6 +1,6 @@
 /**
- * Chromium as the second renderer: pages of the mail in our PDF, nothing that acts or
- * fetches, and the built-in renderer when it fails.
+ * Chromium as the second renderer: its pages go into our PDF, nothing is executed or fetched, and the built-in renderer
+ * takes over if it fails.
  */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
@@ -25,8 +25,8 @@ async function printed(
   return { pdf, why: made.notRendered };
 }
 
-describe('a mail that Chromium prints', () => {
-  it('stands between our pages, with its text, its tags and its pictures, and every program reads it', async () => {
+describe('a message that Chromium prints', () => {
+  it('appears between our pages with its text, tags and images, and every program reads it', async () => {
     const html =
       '<h1>Findings</h1><p>The <b>laboratory</b> wrote &ndash; مرحبا 中文 &ndash; to you.</p>' +
       '<table border="1"><tr><th>Value</th></tr><tr><td>Samarkand</td></tr></table>' +
@@ -51,7 +51,7 @@ describe('a mail that Chromium prints', () => {
     });
   });
 
-  it('keeps quotations wide enough to read, and pictures in their ratio on one page', async () => {
+  it('keeps quotations wide enough to read, and images in proportion on one page', async () => {
     const thread = (depth: number): string =>
       depth === 0 ? '<p>the first words of this thread</p>' : `<blockquote>${thread(depth - 1)}</blockquote>`;
     const photo = (sides: string) => `<p>small</p><img src="cid:photo@klinik" ${sides}>`;
@@ -70,7 +70,7 @@ describe('a mail that Chromium prints', () => {
           html.slice(0, 80),
         );
         if (html.includes('thread')) assert.match(disk.text(), /first words of this thread/);
-        // A picture that is too wide would make everything small.
+        // An image that is too wide would shrink everything.
         const { out } = disk.run('pdftotext', ['-bbox', '-f', '2', '-l', '2', disk.path, '-']);
         const small = /yMin="([\d.]+)" xMax="[\d.]+" yMax="([\d.]+)">small</.exec(out);
         if (small !== null) assert.ok(Number(small[2]) - Number(small[1]) > 10, 'words have their size');
@@ -114,7 +114,7 @@ describe('a mail that Chromium prints', () => {
     }
   });
 
-  it('is made smaller when it is wider than a page', async () => {
+  it('is scaled down if it is wider than a page', async () => {
     const { pdf } = await printed(
       textMail('Wide', `<div style="width:1000px;text-align:right">far right</div>`, HTML),
     );
@@ -127,7 +127,7 @@ describe('a mail that Chromium prints', () => {
   });
 });
 
-describe('the built-in renderer comes instead', () => {
+describe('the built-in renderer takes over', () => {
   const MAIL = textMail('Letter', '<p>The text of the letter</p>', HTML);
   const endless: PrintPages = () =>
     Promise.resolve({ kind: 'failed', why: 'too many messages waiting for the browser' });
@@ -138,14 +138,14 @@ describe('the built-in renderer comes instead', () => {
     ['it ends at once', browserHere({ program: '/bin/false' }), /browser/],
     ['the process says no', endless, /too many/],
   ] as const) {
-    it(`when ${name}, and the trace is told`, async () => {
+    it(`when ${name}, and the trace says so`, async () => {
       const made = await printed(MAIL, print);
       assert.match(made.why ?? '', why);
       withPdf(made.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
     });
   }
 
-  it('for plain text, without asking the browser', async () => {
+  it('for plain text, without calling the browser', async () => {
     const asked: PrintPages = () => assert.fail('asked');
     const made = await printed(textMail('Plain', 'only text'), asked);
     assert.equal(made.why, null);

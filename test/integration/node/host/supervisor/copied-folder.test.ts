@@ -1,4 +1,4 @@
-/** Of a data folder and its copy only one has a gateway at a time, whichever of them that is. */
+/** A gateway cannot run on a data folder and on a copy of it at the same time. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ const parent = mkdtempSync(join(tmpdir(), 'sealgate-owner-'));
 after(() => rmSync(parent, { recursive: true, force: true }));
 const [original, copy] = [join(parent, 'data'), join(parent, 'restored')];
 
-/** A gateway that was there, and has ended. */
+/** A folder on which a gateway has run and exited. */
 function owned(root: string): string {
   const program = `
     import { layoutOf } from '#node/platform/config/layout.ts';
@@ -23,7 +23,7 @@ function owned(root: string): string {
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;
 }
 
-it('refuses the copy beside the original, and the original beside its copy', async () => {
+it('refuses the copy while the original runs, and the original while its copy runs', async () => {
   assert.equal(owned(original), '');
   cpSync(original, copy, { recursive: true });
   assert.equal(owned(copy), '');

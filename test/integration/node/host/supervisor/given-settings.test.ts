@@ -1,4 +1,4 @@
-/** The file that these processes are told to read is not there: one that serves has got its settings from the supervisor. */
+/** The settings file does not exist, so a process that starts successfully got its settings from the supervisor. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ const args = ['--config', join(folder, 'missing.yaml')];
 after(() => rmSync(folder, { recursive: true }));
 
 describe('the settings that the supervisor has just read', () => {
-  it('go to the first run of a child, and the next run reads the file', async (t) => {
+  it('are passed to the first run of a child, and the next run reads the file', async (t) => {
     const ends: { code: number | null }[] = [];
     const log = pino({}, { write: (line) => ends.push(JSON.parse(line)) });
     const kept = supervisedProcess('fetch', { main: PROGRAM, args }, () => ({
@@ -42,7 +42,7 @@ describe('the settings that the supervisor has just read', () => {
     assert.equal(ends[1]?.code, 2);
   });
 
-  it('go to a service that a socket has started', async (t) => {
+  it('are passed to a socket-activated service', async (t) => {
     const path = join(folder, 'unit.sock');
     const server = createServer().listen(path);
     await once(server, 'listening');
@@ -57,7 +57,7 @@ describe('the settings that the supervisor has just read', () => {
     );
     const ended = once(service, 'exit');
     const socket = connect(path);
-    server.close(); // Before it can take this connection itself.
+    server.close(); // Before it can accept this connection itself.
     t.after(() => {
       socket.end();
       return ended;

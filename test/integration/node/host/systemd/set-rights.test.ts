@@ -1,5 +1,6 @@
 /**
- * The kernel's word on who may open what, after the rights are set. Only root can become other users.
+ * Checks with the kernel who may open what once the permissions are set. Only root can switch users.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -38,13 +39,13 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
 const layout = layoutOf(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));
 
-/** As the package has it, all are in the group of the supervisor. */
+/** As in the package, all users are in the supervisor's group. */
 function may(who: Principal, script: string, ...paths: string[]): boolean {
   const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
   return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
 }
 const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => may(who, ': <"$0"', path));
-/** With the mode that a process in the package gives. */
+/** With the file mode that a packaged process uses. */
 const makes = (who: Principal, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
 function put(path: string): string {
@@ -53,7 +54,7 @@ function put(path: string): string {
   return path;
 }
 
-it('the rights table has each folder that the supervisor would make for a process', () => {
+it('the rights table covers every folder that the supervisor would create for a process', () => {
   const other = layoutOf(join(folder, 'other'));
   const known = new Set(folderRights(other).map(({ path }) => path));
   const settings = { ...settingsSchema.parse({}), data: other.root, publish: { tls: 'own-ca' } } as Settings;
@@ -67,7 +68,7 @@ it('the rights table has each folder that the supervisor would make for a proces
   );
 });
 
-describe('the data folder of a version with one user', {
+describe('the data folder of a single-user version', {
   skip: process.getuid?.() !== 0 && 'needs root',
 }, () => {
   const outside = join(folder, 'outside');
@@ -88,7 +89,7 @@ describe('the data folder of a version with one user', {
     setRights(layout, users);
   });
 
-  it('is opened to those who need each part', () => {
+  it('is made accessible to the processes that need each part', () => {
     assert.deepEqual(readers(join(layout.keys, 'node.key')), ['keys', 'backup']);
     assert.deepEqual(readers(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
     assert.deepEqual(readers(join(layout.spoolHold, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
@@ -114,7 +115,7 @@ describe('the data folder of a version with one user', {
     );
   });
 
-  it('lets the file of a mail go from one process to the next, and back as a spare', () => {
+  it('lets a message file pass from one process to the next, and back as a spare', () => {
     const [incoming, ready, spare] = [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
       (path) => join(path, 'mail'),
     );
@@ -124,7 +125,7 @@ describe('the data folder of a version with one user', {
     assert.ok(!makes('send', join(layout.spoolReady, 'forged')));
   });
 
-  it('lets nobody stand in for the server of a socket, and gives its token to its callers', () => {
+  it('lets nobody impersonate the server of a socket, and gives its token to its callers', () => {
     const token = `${layout.keysPdfSocket}.token`;
     const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
     assert.deepEqual(
@@ -135,13 +136,13 @@ describe('the data folder of a version with one user', {
     assert.deepEqual(readers(token), ['keys', 'protect']);
   });
 
-  it('takes in what root has put there since', () => {
+  it('adopts files that root has added since', () => {
     const restored = put(join(layout.keys, 'restored', 'key'));
     setRights(layout, users);
     assert.deepEqual(readers(restored), ['keys', 'backup']);
   });
 
-  it('is mended after chmod and chown of all that is in it', () => {
+  it('is repaired after a recursive chmod and chown', () => {
     const lock = put(join(layout.owners, 'ledger.lock'));
     for (const change of [
       ['chmod', '-R', 'go-rwx'],
@@ -158,20 +159,20 @@ describe('the data folder of a version with one user', {
     }
   });
 
-  it('gives a lock back to its process, and removes links in its place', () => {
+  it('returns a lock to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.owners, name));
     assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
     setRights(layout, users);
     assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
   });
 
-  it('is not written over by a process that finds a link in the place of its record', () => {
+  it('is not overwritten by a process that finds a link in place of its record', () => {
     symlinkSync(outside, join(layout.owners, 'fetch.json.tmp'));
     assert.ok(takeLock(layout.root, 'fetch', true));
     assert.equal(readFileSync(outside, 'utf8'), 'x');
   });
 
-  it('has nothing that root would run or write for a process', () => {
+  it('contains nothing that root would run or write on behalf of a process', () => {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
     assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
@@ -181,7 +182,7 @@ describe('the data folder of a version with one user', {
     assert.equal(process.geteuid?.(), 0);
   });
 
-  it('follows no link of a process', () => {
+  it('follows no link that a process has created', () => {
     rmSync(layout.scratch, { recursive: true });
     symlinkSync(folder, layout.scratch);
     lchownSync(layout.scratch, users.protect.uid, users.protect.gid);
@@ -189,7 +190,7 @@ describe('the data folder of a version with one user', {
     assert.deepEqual([statSync(outside).uid, statSync(folder).uid, readers(outside)], [0, 0, []]);
   });
 
-  it('has settings that all read, and beside them secrets for those who need them', () => {
+  it('has settings that every process can read, and secrets only for those that need them', () => {
     const file = put(join(folder, 'etc', 'sealgate.yaml'));
     const pin = join(folder, 'etc', 'secrets', 'pin');
     mkdirSync(dirname(pin), { mode: 0o700 });

@@ -1,5 +1,6 @@
 /**
- * The part that installs as root, with the real apt and dpkg on a Debian that is a scratch folder, behind a socket as systemd makes it.
+ * The root installer, with the real apt and dpkg on a Debian tree in a scratch folder, behind a socket like systemd's.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -87,23 +88,23 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
     }
   });
 
-  it('takes nothing but a version on offer', async () => {
+  it('accepts only an available version', async () => {
     for (const asked of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
       await assert.rejects(installer.install(asked), /refuses: this version is not on offer/, asked);
     assert.equal(await installer.last(), null);
   });
 
-  it('tells how an installation has ended', async () => {
+  it('reports the result of an installation', async () => {
     assert.match((await installed('4.0'))?.problem ?? '', /Depends: nowhere/);
     assert.partialDeepStrictEqual(await installed('3.0'), { version: '3.0', end: 'done' });
     assert.deepEqual(await installer.offers(), ['4.0']);
   });
 
-  it('does not say for ever that one runs which a power cut has ended', async () => {
+  it('does not report an installation as running forever after a power cut', async () => {
     put('state/last', '4.0 1 running\n');
     assert.match((await installer.last())?.problem ?? '', /was interrupted/);
   });
 
-  it('says so when it cannot be reached', () =>
+  it('reports when it cannot be reached', () =>
     assert.rejects(installerAt(join(root, 'none')).last(), /cannot be reached/));
 });

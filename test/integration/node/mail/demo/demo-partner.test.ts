@@ -1,6 +1,4 @@
-/**
- * The demonstration partner: keys of its own, kept; mail read and answered as other programs do it (OpenSSL, GnuPG).
- */
+/** The demo partner: it has persistent keys, and reads and replies to mail like other programs (OpenSSL, GnuPG). */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +26,7 @@ const CONTENT = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, the pla
 const YEARS_3_MS = 3 * 365 * 86_400_000;
 
 let partner: DemoPartner;
-/** The gateway's side, by the real OpenSSL. */
+/** The gateway's side, played by the real OpenSSL. */
 let alice: OpensslPartner;
 
 before(async () => {
@@ -43,7 +41,7 @@ after(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
-/** By an authority, as the gateway's people are. */
+/** Certified by a CA, like the gateway's users. */
 function certifyAlice(): void {
   const ca = ['-subj', '/CN=Test CA', '-addext', 'keyUsage=critical,keyCertSign,cRLSign', '-days', '30'];
   alice.run(['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'ca.key', '-out', 'ca.pem', ...ca]);
@@ -51,7 +49,7 @@ function certifyAlice(): void {
   alice.run(['req', '-x509', '-key', 'key.pem', '-config', 'config', '-out', 'cert.pem', ...issuer]);
 }
 
-/** What a partner knows who was given the authority's certificate. */
+/** A partner that has been given the CA's certificate. */
 const toldOfAuthority = () => ({
   authorities: [alice.run(['x509', '-in', 'ca.pem', '-outform', 'der'])],
   openPgpKeys: [],
@@ -75,14 +73,14 @@ const read = (raw: Buffer, known = NOBODY, recipients = [DEMO_PARTNER]) =>
   readAsPartner(layout, partner, { raw, recipients, known, atMs: Date.now() });
 
 describe('the partner', () => {
-  it('has a certificate that OpenSSL takes for signing and encrypting mail', () => {
+  it('has a certificate that OpenSSL accepts for signing and encrypting mail', () => {
     const text = alice.run(['x509', '-in', 'bob.pem', '-noout', '-purpose', '-email']).toString();
     assert.match(text, /S\/MIME signing : Yes/);
     assert.match(text, /S\/MIME encryption : Yes/);
     assert.ok(text.includes(DEMO_PARTNER));
   });
 
-  it('keeps its keys to itself, and has the same at the next start', async () => {
+  it('keeps its keys private, and has the same ones after a restart', async () => {
     assert.equal(statSync(layout.mailbox).mode & 0o777, 0o700);
     for (const name of ['smime-private.pem', 'openpgp-private.pgp']) {
       assert.equal(statSync(join(layout.mailbox, name)).mode & 0o777, 0o600, name);
@@ -92,7 +90,7 @@ describe('the partner', () => {
     assert.deepEqual(again.openPgp.publicKey, partner.openPgp.publicKey);
   });
 
-  it('gets new ones when the certificate has come to its end', async () => {
+  it('gets new keys when the certificate has expired', async () => {
     const other = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-mailbox-')));
     try {
       const old = await demoPartner(other, now - YEARS_3_MS);
@@ -105,7 +103,7 @@ describe('the partner', () => {
 });
 
 describe('the partner reads', () => {
-  it('what OpenSSL signed and encrypted, and trusts whom it was told to', async () => {
+  it('what OpenSSL signed and encrypted, and trusts the configured CA', async () => {
     const raw = mailFromAlice(signedByAlice());
     const { reading } = await read(raw, toldOfAuthority());
     assert.equal(reading.subject, 'Plans');
@@ -114,7 +112,7 @@ describe('the partner reads', () => {
     assert.equal(reading.signerAddress, DEMO_USER);
   });
 
-  it('a signature of nobody it knows, of another sender, over altered text, as what it is', async () => {
+  it('a signature by an unknown signer, by another sender or over altered text, and reports it as such', async () => {
     const stranger = await read(mailFromAlice(signedByAlice()));
     assert.deepEqual([stranger.reading.signature, stranger.reading.problem], ['not-verified', 'not-trusted']);
     const known = toldOfAuthority();
@@ -130,7 +128,7 @@ describe('the partner reads', () => {
     assert.deepEqual([reading.encryption, reading.text], ['not-opened', '']);
   });
 
-  it('a mail in clear, and one that is none', async () => {
+  it('an unencrypted message, and input that is not a message', async () => {
     const clear = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
     assert.deepEqual([clear.reading.encryption, clear.reading.signature], ['none', 'none']);
     assert.equal(clear.reading.subject, 'Hi');
@@ -139,8 +137,8 @@ describe('the partner reads', () => {
   });
 });
 
-describe('the partner answers', () => {
-  it('signed and encrypted to the certificate that came along, and OpenSSL opens it', async () => {
+describe('the partner replies', () => {
+  it('signed, and encrypted to the enclosed certificate, and OpenSSL decrypts it', async () => {
     const raw = mailFromAlice(signedByAlice());
     const request = { raw, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
     const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
@@ -163,7 +161,7 @@ describe('the partner answers', () => {
     assert.match(text, /This answer is signed and encrypted, too/);
   });
 
-  it('by OpenPGP to the key it was given, and GnuPG opens and verifies it', async () => {
+  it('with OpenPGP to the given key, and GnuPG decrypts and verifies it', async () => {
     const gpg = new Gnupg('gpg');
     try {
       const key = gpg.makeKey(DEMO_USER, ['Key-Type: RSA', 'Key-Length: 2048', 'Key-Usage: sign,encrypt']);
@@ -196,7 +194,7 @@ describe('the partner answers', () => {
     }
   });
 
-  it('only what it can answer', async () => {
+  it('only where a reply is possible', async () => {
     const clear = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
     const request = { raw: clear, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
     const refused = { code: 'not-answerable' };

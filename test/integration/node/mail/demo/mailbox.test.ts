@@ -1,4 +1,4 @@
-/** The mailbox process: takes what leaves, keeps the newest, answers over its socket; nothing is on disk but its keys. */
+/** The mailbox process captures outgoing mail, keeps the newest, and serves it over its socket. Only its keys are on disk. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -37,7 +37,7 @@ describe('the mailbox', () => {
     rmSync(root, { recursive: true, force: true });
   });
 
-  it('shows what arrived, the newest first, and gives it back octet by octet', async () => {
+  it('lists messages newest first, and returns them byte for byte', async () => {
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: MAIL });
     await submit(port, { from: '', to: ['c@elsewhere.example'], mail: MAIL.replace('folded', 'second') });
     const [second, first] = await ipc.call<StoredMessage[]>('list', {});
@@ -53,7 +53,7 @@ describe('the mailbox', () => {
     assert.equal(reading.text, 'hello\n');
   });
 
-  it('keeps nothing of it on disk', () => {
+  it('keeps no message on disk', () => {
     assert.deepEqual(readdirSync(layout.mailbox).sort(), [
       'bob+pgp@partner.example.pgp',
       'bob@partner.example.cer',
@@ -62,15 +62,15 @@ describe('the mailbox', () => {
     ]);
   });
 
-  it('forgets when it is told to, and says that a mail is gone', async () => {
+  it('can be cleared, and then reports that a message is gone', async () => {
     await ipc.call('clear', {});
     assert.deepEqual(await ipc.call('list', {}), []);
     await assert.rejects(ipc.call('get', { id: 'gone' }), { code: 'no-such-mail' });
   });
 });
 
-describe('kept mails', () => {
-  it('are at most two hundred; the oldest go first', () => {
+describe('stored messages', () => {
+  it('are limited to two hundred, and the oldest are dropped first', () => {
     const mails = createMessageStore();
     for (let i = 0; i < 205; i += 1) {
       mails.add({ atMs: i, sender: null, recipients: [], raw: Buffer.from(`Subject: ${i}\r\n\r\n`) });
@@ -81,7 +81,7 @@ describe('kept mails', () => {
     assert.equal(list.at(-1)?.subject, '5');
   });
 
-  it('hold no more octets than there is room for', () => {
+  it('stay within the size limit', () => {
     const mails = createMessageStore();
     const raw = Buffer.alloc(100 * 1024 * 1024);
     for (let i = 0; i < 4; i += 1) mails.add({ atMs: i, sender: null, recipients: [], raw });

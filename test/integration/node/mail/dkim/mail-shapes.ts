@@ -1,6 +1,6 @@
-/** Mails of odd shapes from a seed: folded and repeated fields, blanks everywhere, cut into pieces anywhere. */
+/** Generates oddly shaped messages from a seed: folded and repeated fields, stray white space, and arbitrary chunk boundaries. */
 
-/** Small and the same everywhere (mulberry32). */
+/** A small, portable generator (mulberry32). */
 function randomFrom(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {

@@ -1,7 +1,8 @@
 /**
- * DKIM signatures and ARC seals of the gateway, checked by the library mailauth: mails of any shape, cut into pieces anywhere.
+ * The gateway's DKIM signatures and ARC seals, verified by the mailauth library, for messages of any shape and
+ * chunking.
  *
- * The real processes do it in test/system/gateway/dkim.test.ts, and dkimpy checks there.
+ * test/system/gateway/dkim.test.ts covers the real processes, with dkimpy as the verifier.
  */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';
@@ -84,7 +85,7 @@ const BODIES: Readonly<Record<string, string | null>> = {
 
 describe('a DKIM signature', () => {
   for (const [what, body] of Object.entries(BODIES))
-    it(`fits a mail with ${what}`, async () => {
+    it(`verifies for a message with ${what}`, async () => {
       const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n`;
       const mail = await signed([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
       assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
@@ -107,7 +108,7 @@ describe('a DKIM signature', () => {
     assert.deepEqual(await signed([foreign]), foreign);
   });
 
-  it('fits also where relays break long lines: none is left', async () => {
+  it('survives relays that break long lines, because none is left', async () => {
     const to = Array.from({ length: 100 }, (_, n) => `someone-${n}@partner.example`).join(',');
     const fields = `From: A <a@${DOMAIN}>\r\nTo: ${to}\r\nSubject: x\r\n`;
     const text = '<td>cell</td>'.repeat(1000);
@@ -124,7 +125,7 @@ describe('a DKIM signature', () => {
     assert.equal(shown?.fields.To.join().replace(/\s/g, ''), to);
   });
 
-  it('fits mails of any shape, in pieces of any size', async () => {
+  it('verifies for messages of any shape, in chunks of any size', async () => {
     for (let seed = 1; seed <= 150; seed += 1) {
       const { pieces, text } = mailPartsIn(seed, DOMAIN);
       const mail = await signed(pieces);
@@ -132,7 +133,7 @@ describe('a DKIM signature', () => {
     }
   });
 
-  it('changes no octet of a mail that leaves as it came and is signed already', async () => {
+  it('changes no byte of an already signed message that passes through unchanged', async () => {
     const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
     const part = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGr\u00fc\u00dfe\r\n';
     const mail = Buffer.from(`${old}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);

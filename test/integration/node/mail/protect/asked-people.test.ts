@@ -1,4 +1,4 @@
-/** What a directory says when a mail needs it: OpenLDAP on the other side, and a server that takes the connection and says nothing. */
+/** On-demand directory lookups, against OpenLDAP and against a server that accepts the connection but never responds. */
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
@@ -47,7 +47,7 @@ interface Stage {
   readonly people: DirectoryCache;
   readonly searches: DirectorySearch[];
   nowMs: number;
-  /** Instead of the answer time of the asker: a test does not wait for it. */
+  /** Replaces the real lookup timeout, so that tests do not wait for it. */
   withinMs: number;
 }
 
@@ -80,8 +80,8 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', peopl
   });
 }
 
-describe('a directory that is asked when a mail needs it', () => {
-  it('says attributes and groups, those above included, in one question for several people', async () => {
+describe('an on-demand directory lookup', () => {
+  it('returns attributes and groups, including parent groups, in one query for several users', async () => {
     const { people, searches } = stage([slapd.url]);
     assert.equal(people.about(zoe).unknown?.because, 'not-asked');
     await people.ask([
@@ -98,13 +98,13 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.equal(asked.length, 1);
   });
 
-  it('takes a filter without parentheses, as a reading does', async () => {
+  it('accepts a filter without parentheses, as a synchronisation does', async () => {
     const { people } = stage([slapd.url], {}, '', 'title=Nurse');
     await people.ask([zoe]);
     assert.deepEqual(people.about(zoe).groups, ['Clinic', 'Nurses']);
   });
 
-  it('finds groups that are beside the place of the people', async () => {
+  it('finds groups outside the user search base', async () => {
     const place = `ou=Ward,${LDAP_BASE}`;
     const kim = 'objectClass: inetOrgPerson\ncn: Kim\nsn: Kim\nmail: kim@example.org';
     slapd.add(
@@ -118,7 +118,7 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.deepEqual(people.about('kim@example.org'), { attributes: {}, groups: ['Board'] });
   });
 
-  it('is asked again only when the answer is old, and never about strangers', async () => {
+  it('is repeated only when the cached result is old, and never made for external addresses', async () => {
     const one = stage([slapd.url], { answerMinutes: 10 });
     await one.people.ask([zoe, 'nobody@example.org', 'eve@stranger.example']);
     const { length } = one.searches;
@@ -135,7 +135,7 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.ok(one.searches.length > length);
   });
 
-  it('leaves a person unknown while it is silent, and is left alone for a while', async () => {
+  it('leaves a user unknown while the directory is not responding, and backs off', async () => {
     const one = stage([silentUrl]);
     one.withinMs = 200;
     await one.people.ask([zoe]);
@@ -150,7 +150,7 @@ describe('a directory that is asked when a mail needs it', () => {
     assert.equal(one.searches.length, length);
   });
 
-  it('asks its next server, and goes by what was known last until that is too old', async () => {
+  it('tries the next server, and uses the last known result until that is too old', async () => {
     const one = stage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
     one.withinMs = 2000;
     await one.people.ask([zoe]);

@@ -1,4 +1,4 @@
-/** The Autocrypt field of mail that leaves, read by Sequoia and GnuPG. */
+/** The Autocrypt field of outgoing mail, read by Sequoia and GnuPG. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -22,7 +22,7 @@ before(async () => {
   stage = await sendingStage();
   gpg = new Gnupg('gpg');
   await stage.publish(book({ do: 'sign', method: 'openpgp' }));
-  await stage.send(mailOf(), [bob]); // Makes the key.
+  await stage.send(mailOf(), [bob]); // Creates the key.
 });
 after(async () => {
   gpg?.close();
@@ -40,7 +40,7 @@ const fieldOf = (mail: Buffer): string | null => {
 };
 
 describe('the Autocrypt field', () => {
-  it('brings the key that answers are encrypted to', async () => {
+  it('carries the key that replies are encrypted to', async () => {
     const mail = await left(mailOf());
     const key = mustRun('sq', ['autocrypt', 'decode'], mail);
     gpg.mustRun(['--import'], key);
@@ -70,11 +70,11 @@ describe('the Autocrypt field', () => {
     );
   });
 
-  it('is the same in each mail', async () => {
+  it('is the same in every message', async () => {
     assert.equal(fieldOf(await left(mailOf())), fieldOf(await left(mailOf())));
   });
 
-  it('is not written where the rule book says no, where a rule deletes it, and into a mail that stays as it is', async () => {
+  it('is not added if the rule set disables it, a rule deletes it, or the message passes unchanged', async () => {
     for (const other of [
       { ...book({ do: 'sign' }), autocrypt: false },
       book({ do: 'sign' }, { do: 'deleteHeader', name: 'Autocrypt' }),
@@ -86,12 +86,12 @@ describe('the Autocrypt field', () => {
     await stage.publish(book({ do: 'sign' }));
   });
 
-  it('of the own mail program stays alone', async () => {
+  it("from the user's mail client is kept as the only one", async () => {
     const own = `Autocrypt: addr=${alice}; keydata=AAAA\n`;
     assert.equal(fieldOf(await left(mailOf(alice, own))), `addr=${alice}; keydata=AAAA`);
   });
 
-  it('is not made for somebody without a key, nor for another address in From', async () => {
+  it('is not added for a user without a key, or for another address in From', async () => {
     assert.equal(fieldOf(await left(mailOf('carl@example.org'))), null);
     const { mails } = await stage.send(mailOf('stranger@elsewhere.example'), [bob]);
     assert.deepEqual(

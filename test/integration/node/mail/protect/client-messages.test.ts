@@ -1,4 +1,4 @@
-/** Pictures within the text, meetings and forwarded mails come out of every protection as they went in. */
+/** Inline images, meetings and forwarded messages survive every kind of protection unchanged. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { gather } from '#domain/formats/mime/text.ts';
@@ -38,7 +38,7 @@ after(async () => {
   await sending?.stop();
 });
 
-/** The parts below the signature. */
+/** The parts under the signature. */
 function signedParts(entity: Buffer): unknown[][] {
   const [outer, ...rest] = partsByPython(entity);
   assert.equal(outer?.[1], 'multipart/signed');
@@ -55,12 +55,12 @@ for (const [name, content] of Object.entries(PROGRAM_MAILS))
   describe(name, () => {
     const expected = partsByPython(asSent(mailFrom(alice, bob, content)));
 
-    it('is whole when it is signed', async () => {
+    it('is intact when it is signed', async () => {
       await sending.publish(rules({ do: 'sign' }));
       assert.deepEqual(signedParts(await octetsFor(content, bob)), expected);
     });
 
-    it('is whole when OpenSSL and GnuPG have decrypted it', async () => {
+    it('is intact after OpenSSL and GnuPG have decrypted it', async () => {
       const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
       await sending.publish(rules({ do: 'sign' }, encrypt));
       const smime = await octetsFor(content, bob);
@@ -73,7 +73,7 @@ for (const [name, content] of Object.entries(PROGRAM_MAILS))
       assert.deepEqual(partsByPython(gpg.mustRun(['--decrypt'], armour?.[0] ?? '')), expected);
     });
 
-    it('is whole when the gateway has decrypted it', async () => {
+    it('is intact after the gateway has decrypted it', async () => {
       const der = opening
         .cmsEncrypt(asSent(content), ['-aes-256-gcm'])
         .toString('base64')
@@ -86,7 +86,7 @@ for (const [name, content] of Object.entries(PROGRAM_MAILS))
       assert.deepEqual(partsByPython(gather(read.version.octets.chunks())), expected);
     });
 
-    it('shows its text, its meeting and its forwarded mail in a PDF', () => {
+    it('shows its text, its meeting and its forwarded message in a PDF', () => {
       const mail = asSent(mailFrom(alice, bob, content));
       withPdf(pdfOf(mail, unpackedForPdf(requestFor(mail))), (disk) => {
         disk.check();

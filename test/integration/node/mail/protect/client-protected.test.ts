@@ -1,4 +1,7 @@
-/** What the sender's own program has signed or encrypted, in the forms of OpenSSL and GnuPG: the gateway adds the rest, once. */
+/**
+ * Messages that the sender's mail client has signed or encrypted, as OpenSSL and GnuPG produce them: the gateway adds
+ * only what is missing.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -61,7 +64,7 @@ function openedBy(reader: OpensslPartner, mail: string): string {
     .toString('latin1');
 }
 
-describe('a mail that leaves', () => {
+describe('an outgoing message', () => {
   it('is signed, and not encrypted again, when its sender has encrypted it with S/MIME', async () => {
     const forms = {
       'S/MIME': encrypted(),
@@ -105,7 +108,7 @@ describe('a mail that leaves', () => {
   });
 });
 
-describe('a mail that comes in for the key of the reader’s own program', () => {
+describe('an incoming message for the key of the recipient’s mail client', () => {
   const arriving = async (recipient: string, certificate: Buffer): Promise<string> => {
     partner.file('to.pem', certificate);
     const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', recipient, '-subject', 'plan', 'to.pem'];
@@ -113,7 +116,7 @@ describe('a mail that comes in for the key of the reader’s own program', () =>
     return mails[0]!.octets.toString('latin1');
   };
 
-  it('stays closed and keeps its subject; only where nobody has such a key it is a problem', async () => {
+  it('stays encrypted and keeps its subject, and is a problem only if nobody has such a key', async () => {
     const text = await arriving(alice, client.certificate);
     assert.match(text, /^Subject: plan\r$/m);
     assert.match(text, /^X-Sealgate-Status: .*status=not-opened;/m);

@@ -1,5 +1,6 @@
 /**
- * The mail of an absent colleague, as the deputy gets it.
+ * What a delegate receives of an absent user's mail.
+ *
  * @story
  */
 
@@ -31,7 +32,7 @@ before(async () => {
   partner = opensslPartner(bob);
   client = opensslPartner(dora);
   await stage.publish(book());
-  // Her first signed mail makes the certificates that the gateway holds for her.
+  // Her first signed message creates the certificates that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
 });
 after(async () => {
@@ -70,8 +71,8 @@ const arrive = (mail: string, to: readonly string[] = [alice]): Promise<Left> =>
   stage.send(mail, to, bob, 'outside');
 const receivers = ({ mails }: Left): string[] => mails.map(({ to }) => to);
 
-describe('a deputy', () => {
-  it('reads the mail that was encrypted to the absent one, is told for whom it was, and the sender is not', async () => {
+describe('a delegate', () => {
+  it('can read mail that was encrypted to the absent user and sees whom it was for, and the sender is not told', async () => {
     await stage.publish(book());
     assert.deepEqual(receivers(await arrive(forAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
@@ -90,7 +91,7 @@ describe('a deputy', () => {
     );
   });
 
-  it('does not get what is private, what comes to both, or what only the absent one can open', async () => {
+  it('does not get private mail, mail addressed to both, or mail that only the absent user can decrypt', async () => {
     assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
     assert.deepEqual(receivers(await arrive(forAlice('both'), [alice, dora])).sort(), [alice, dora]);
     const closed = partner.run(['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'], inner);
@@ -99,13 +100,13 @@ describe('a deputy', () => {
     assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: Personal\n'))), [alice, dora]);
   });
 
-  it('is alone with the mail where that is wished, but never with what the deputy cannot get', async () => {
+  it('is the only recipient if so configured, but never of mail that the delegate cannot get', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, keepsMail: false });
     assert.deepEqual(receivers(await arrive(forAlice('alone'))), [dora]);
     assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
   });
 
-  it('reads what comes to any address of the absent one: with a tag, or of the time before a marriage', async () => {
+  it('receives mail to any address of the absent user, including tagged and former ones', async () => {
     const people = [
       [alice, 'alice.born@example.org'],
       ['fay@example.org', 'fay.born@example.org'],
@@ -131,7 +132,7 @@ describe('a deputy', () => {
     }
   });
 
-  it('gets nothing any more when the mail domain went to another organisation', async () => {
+  it('receives nothing once the mail domain has moved to another organisation', async () => {
     const { ledger } = stage.gateway.ports;
     const at = Date.now();
     const stream = mailDomainStream('town.example');
@@ -149,14 +150,14 @@ describe('a deputy', () => {
     assert.deepEqual(receivers(await arrive(forAlice('two houses'))), [alice]);
   });
 
-  it('gets it encrypted to the own program, where the rule says so', async () => {
+  it('receives it encrypted to their own mail client if the rule says so', async () => {
     await stage.importCertificate(client.certificate);
     await stage.publish(
       book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'back-to-sender' }),
     );
     await stage.appointDeputy({ address: alice, deputy: dora });
     const { mails, mail } = await arrive(forAlice('closed'));
-    // Alice's own program has no key: her copy goes back, and nobody gets one.
+    // Alice's mail client has no key, so her copy is bounced and nobody gets one.
     assert.deepEqual([mails.length, mail.returned.length], [0, 1]);
     await stage.publish(book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }));
     const left = await arrive(forAlice('closed'));
@@ -175,7 +176,7 @@ describe('a deputy', () => {
     assert.match(opened.toString(), /the secret plan/);
   });
 
-  it('who is away, too, has a deputy in turn; a circle ends, and so does the time', async () => {
+  it('who is also absent has a delegate in turn, and cycles and periods end', async () => {
     await stage.publish(book());
     await stage.appointDeputy({ address: dora, deputy: emil });
     await stage.appointDeputy({ address: emil, deputy: alice });

@@ -1,5 +1,6 @@
 /**
- * The profile of the German energy market: every algorithm of a mail is the one that it demands, or the mail does not leave.
+ * The profile of the German energy market: a message uses exactly the required algorithms, or is not sent.
+ *
  * @story
  */
 
@@ -29,7 +30,7 @@ const rule = (encrypt: object) => ({
   ],
 });
 
-describe('the profile of the energy market', () => {
+describe('the energy market profile', () => {
   let stage: SendingStage;
   let partner: OpensslPartner;
   before(async () => {
@@ -61,14 +62,14 @@ describe('the profile of the energy market', () => {
     await stage.refresh();
   }
 
-  /** All that `openssl cms -cmsout -print` names in the envelope and in the signature within, parameters too. */
+  /** Every algorithm and parameter that `openssl cms -cmsout -print` shows in the envelope and the inner signature. */
   function algorithmsOf(left: Left): string[] {
     const [mail] = left.mails;
     assert.ok(mail, JSON.stringify(left.mail.returned));
     const print = (message: Buffer): string =>
       partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
     const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.octets);
-    // Between the digest and the signature stand the signed attributes, which name what we can read.
+    // The signed attributes between the digest and the signature list our capabilities.
     const signer = print(inside)
       .replace(/^[\s\S]*signerInfos/, '')
       .replace(/signedAttrs[\s\S]*(?=signatureAlgorithm)/, '');
@@ -84,17 +85,17 @@ describe('the profile of the energy market', () => {
   const OAEP = ['rsaesOaep', 'sha256', 'mgf1', 'sha256'];
   const SIGNED = ['signed', 'sha256', 'rsassaPss', 'sha256', 'mgf1', 'sha256'];
 
-  it('is obeyed in content, key and signature, and may be chosen for a whole domain', async () => {
+  it('is followed for content, key and signature, and can be chosen for a whole domain', async () => {
     await choose('stadtwerk.example', 'energy-market');
     assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
   });
 
-  it('may be another one for one address, which goes before', async () => {
+  it('can be overridden for one address', async () => {
     await choose(market, 'energy-market-cbc');
     assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
   });
 
-  it('returns a mail that could only leave in another way, whatever the rule says', async () => {
+  it('bounces a message that cannot comply, whatever the rule says', async () => {
     const other = 'other@stadtwerk.example';
     const gpg = new Gnupg('gpg');
     try {

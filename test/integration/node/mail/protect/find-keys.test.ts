@@ -1,4 +1,4 @@
-/** What is taken of keys that a server has: GnuPG makes them, prolongs and revokes them. */
+/** Which keys are imported from a key server. GnuPG creates, extends and revokes them. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ before(() => {
 });
 after(() => partner?.remove());
 
-/** What is told to the main thread when the server has `there`, and `here` is known. */
+/** What is reported to the main thread if the server has `there` and `here` is already known. */
 async function found(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
   const told: FoundKeys[] = [];
   const answers: Record<string, (params: never) => unknown> = {
@@ -64,8 +64,8 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
 const fingerprintOf = (): string =>
   (readdirSync(join(partner.folder, 'openpgp-revocs.d'))[0] ?? '').replace('.rev', '').toLowerCase();
 
-describe('a key that a server has', () => {
-  it('is taken when it is new and can be encrypted to, for the address that it names', async () => {
+describe('a key on a server', () => {
+  it('is imported for the address that it names, if it is new and usable for encryption', async () => {
     assert.deepEqual(
       (await found(first, null)).map(({ fingerprint }) => fingerprint),
       [fingerprintOf()],
@@ -74,7 +74,7 @@ describe('a key that a server has', () => {
     assert.deepEqual(await found(first, null, 'ann@partner.example'), []);
   });
 
-  it('is taken for this address alone, whatever other names its maker wrote into it', async () => {
+  it('is imported for that address only, whatever other user IDs it has', async () => {
     const evil = gnupgPartner('eve@evil.example');
     try {
       evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);
@@ -87,7 +87,7 @@ describe('a key that a server has', () => {
     }
   });
 
-  it('does not take the place of the one that is in use', async () => {
+  it('does not replace the key in use', async () => {
     const other = gnupgPartner(bob);
     try {
       assert.deepEqual(await found(other.run(['--export', bob]), first), []);
@@ -96,21 +96,21 @@ describe('a key that a server has', () => {
     }
   });
 
-  it('prolongs or revokes the one that is known, and an older copy changes nothing', async () => {
+  it('extends or revokes the known key, and an older copy changes nothing', async () => {
     const [later] = await found(prolonged, first);
     assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
     assert.deepEqual(await found(first, prolonged), []);
     assert.equal((await found(revoked, first))[0]?.revoked, true);
   });
 
-  it('revokes the known one without user IDs, and as a signature alone', async () => {
+  it('revokes the known key even without user IDs, or as a bare signature', async () => {
     for (const there of [joinParts(keyParts(revoked).slice(0, 1)), revocation]) {
       const [key] = await found(there, first);
       assert.deepEqual([key?.revoked, key?.facts.addresses], [true, [bob]]);
     }
   });
 
-  it('does not revoke the known one with a signature that the key did not make', async () => {
+  it('does not revoke the known key with a signature that the key did not make', async () => {
     const forged = Buffer.from(keyParts(revoked)[0]?.signatures[0] ?? []);
     forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
     assert.deepEqual(await found(forged, first), []);

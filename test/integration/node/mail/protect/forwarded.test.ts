@@ -1,4 +1,4 @@
-/** A mail that a rule sends to others as well. */
+/** A message that a rule also sends to other recipients. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -27,7 +27,7 @@ after(async () => {
   await stage?.stop();
 });
 
-describe('a forwarded mail', () => {
+describe('a forwarded message', () => {
   it('from outside is encrypted as the rule says unless all of it is encrypted', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
     const passes = [{ actions: [encrypt, { do: 'forward', to: [far] }] }];
@@ -42,7 +42,7 @@ describe('a forwarded mail', () => {
     assert.ok((await sent(whole)).includes(whole.trim().split('\n').at(-2)!.trim()));
   });
 
-  it('waits as a whole when a key of those others is withdrawn while it is being encrypted', async () => {
+  it('waits as a whole if a key of those recipients is withdrawn during encryption', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
     const forward = { do: 'forward', to: [far] };
     await stage.publish({

@@ -1,6 +1,7 @@
 /**
- * Signatures of a mail domain, from one gateway to another: made by the one, read by OpenSSL and GnuPG, judged by the other.
- * The partner's certificates that are not as they should be are by OpenSSL.
+ * Domain signatures between gateways: one creates them, OpenSSL and GnuPG read them, and the other verifies them.
+ * OpenSSL creates the partner's non-conforming certificates.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -57,7 +58,7 @@ async function signed(sign: object, from = alice): Promise<Buffer> {
   return mails[0]?.octets ?? assert.fail(JSON.stringify(mail.returned));
 }
 
-/** What bob's gateway says of a mail to him. */
+/** The verdict of Bob's gateway on a message to him. */
 async function said(mail: Buffer | string, from = alice): Promise<{ status: string; report: string }> {
   const { mails } = await theirs.send(mail.toString('latin1'), [bob], from, 'outside');
   const text = (mails[0]?.octets.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
@@ -72,7 +73,7 @@ async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'Unassig
   await theirs.refresh();
 }
 
-/** An operator imports it; gives its id. */
+/** Imports it as an operator, and returns its ID. */
 async function imported(der: Uint8Array): Promise<string> {
   const certificate = readCertificate(der);
   const { sha256 } = certificate;
@@ -91,8 +92,8 @@ const ofOpenssl = (who: string): Promise<string> =>
 const domainPerson = () =>
   ours.models.people.person(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
 
-describe('a mail that is signed as its domain', () => {
-  it('by S/MIME holds for OpenSSL, and names the domain', async () => {
+describe('a message with a domain signature', () => {
+  it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
     const mail = await signed({ as: 'domain' });
     const authorities = [...ours.models.authorities.authorities()].map(({ facts }) =>
       fromBase64Url(facts.der),
@@ -113,7 +114,7 @@ describe('a mail that is signed as its domain', () => {
     assert.equal(ours.models.people.person(alice), null, 'alice needs no keys of her own');
   });
 
-  it('counts for the partner once an operator there has assigned the certificate', async () => {
+  it('is valid for the partner once an operator there has assigned the certificate', async () => {
     const mail = await signed({ as: 'domain' });
     assert.match((await said(mail)).report, /NOT valid/);
     const { certificate } = domainPerson().smime!.signature;
@@ -125,7 +126,7 @@ describe('a mail that is signed as its domain', () => {
     assert.doesNotMatch(`${status} ${report}`, /valid|verified/i);
   });
 
-  it('does not count for a sender of another domain, one below it, or two senders', async () => {
+  it('is not valid for a sender in another domain or a subdomain, or for two senders', async () => {
     const mail = (await signed({ as: 'domain' })).toString('latin1');
     for (const from of ['boss@partner.example', 'x@sub.example.org', `${alice}, boss@example.org`]) {
       const { report } = await said(mail.replace(`From: ${alice}`, `From: ${from}`), 'x@example.org');
@@ -133,7 +134,7 @@ describe('a mail that is signed as its domain', () => {
     }
   });
 
-  it('by OpenPGP holds for GnuPG, and counts for the partner once the key is assigned', async () => {
+  it('in OpenPGP verifies with GnuPG, and is valid for the partner once the key is assigned', async () => {
     const mail = await signed({ as: 'domain', method: 'openpgp' });
     const { keyId, fingerprint } = domainPerson().openPgp!;
     const publicKey = fromBase64Url(ours.models.ownKeys.get(keyId)!.facts.publicKey);
@@ -154,8 +155,8 @@ describe('a mail that is signed as its domain', () => {
   });
 });
 
-describe('who signs as the domain only if needed', () => {
-  it('is the domain for somebody without keys, and the sender who has some', async () => {
+describe('signing as the domain only if needed', () => {
+  it("uses the domain key for a sender without keys, and otherwise the sender's own", async () => {
     const dora = 'dora@example.org';
     const asNeeded = { as: 'domain-if-needed' };
     const names = async (): Promise<string> => {
@@ -177,13 +178,13 @@ describe('a certificate for mail of the domain example.org', () => {
     openssl.run(['req', '-x509', ...key, '-subj', `/CN=${who}`, ...added]);
   };
 
-  it("is not a person's, although it is assigned to the domain to encrypt to", async () => {
+  it("does not count as a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
     await assign(await ofOpenssl('office'));
     assert.match((await said(mailBy('office'))).report, /NOT valid/);
   });
 
-  it('is not one that a trusted authority gave to whoever has the mailbox with that name', async () => {
+  it('is not one that a trusted CA issued to whoever owns the mailbox of that name', async () => {
     openssl.issue('mailbox', 'domain-signing-authority@example.org');
     const root = await ofOpenssl('root');
     const anchor = { type: 'TrustCertificate', at: Date.now() } as const;
@@ -191,7 +192,7 @@ describe('a certificate for mail of the domain example.org', () => {
     await execute(theirs.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
     await theirs.refresh();
     assert.match((await said(mailBy('mailbox'))).report, /NOT valid/);
-    // The operator says that this authority names the gateway of this domain.
+    // The operator declares that this CA certifies the gateway of this domain.
     await assign(root);
     assert.match((await said(mailBy('mailbox'))).report, /^Signed by the gateway of example\.org/);
     openssl.issue('other', 'domain-signing-authority@third.example');
@@ -199,7 +200,7 @@ describe('a certificate for mail of the domain example.org', () => {
     await assign(root, DOMAIN, 'UnassignKey');
   });
 
-  it('may name the host, if it is for mail by its own word', async () => {
+  it('may name the host, if it explicitly allows email protection', async () => {
     selfSigned('host', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=emailProtection');
     selfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
     selfSigned('any', 'subjectAltName=DNS:example.org');

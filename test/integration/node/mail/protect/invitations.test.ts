@@ -1,5 +1,7 @@
 /**
- * Meeting requests as Outlook, Google and Thunderbird write them: what a calendar needs to accept them arrives.
+ * Meeting requests as Outlook, Google and Thunderbird write them arrive with everything that a calendar needs to accept
+ * them.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -48,7 +50,7 @@ const file = (text: string): string =>
     BASE64,
   );
 
-/** The entity of the mail, by program. */
+/** The MIME entity, by mail client. */
 const FORMS: Readonly<Record<string, (method: string) => string>> = {
   Outlook: (method) =>
     several(
@@ -125,7 +127,7 @@ async function arrived(mail: string): Promise<string> {
   return mails[0]!.octets.toString('latin1');
 }
 
-/** A calendar looks for this very part, and reads the whole event. */
+/** A calendar looks for exactly this part, and reads the whole event. */
 function canAccept(mail: string, method: string): void {
   assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
   const shown = readByPython([Buffer.from(mail, 'latin1')])[0]!;
@@ -135,7 +137,7 @@ function canAccept(mail: string, method: string): void {
 }
 
 describe('meeting requests', () => {
-  it('leave as their setting says, whole in each form and method', async () => {
+  it('are sent according to their setting, intact in every form and method', async () => {
     const all = Object.entries(FORMS).flatMap(([program, form]) =>
       METHODS.map((method) => ({ name: `${program} ${method}`, method, entity: form(method) })),
     );

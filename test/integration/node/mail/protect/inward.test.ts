@@ -1,5 +1,6 @@
 /**
- * Mail for one of ours whose own program has a key: what the gateway opens, that program alone can open again.
+ * Mail for a user whose mail client has its own key: what the gateway decrypts is re-encrypted for that client alone.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -45,7 +46,7 @@ before(async () => {
   partner = opensslPartner(bob);
   gnupg = new Gnupg('gpg');
   await stage.publish(inward('back-to-sender'));
-  // Her first mail makes the certificate that the gateway holds for her.
+  // Her first message creates the certificate that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
   await stage.importCertificate(client.certificate);
   await stage.importCertificate(partner.certificate);
@@ -60,7 +61,7 @@ after(async () => {
   await stage?.stop();
 });
 
-/** DER of the certificate that partners encrypt to. */
+/** The certificate that external users encrypt to, as DER. */
 function gatewayCertificate(): Buffer {
   const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
   return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
@@ -72,7 +73,7 @@ const only = async (mail: string, to: string): Promise<string> => {
   return mails[0]!.octets.toString('latin1');
 };
 
-/** As the program of its reader opens it. */
+/** Decrypts it as the recipient's mail client would. */
 function openedByClient(mail: string): string {
   client.file('in.eml', Buffer.from(mail, 'latin1'));
   return client
@@ -89,8 +90,8 @@ function encrypted(certificate: Buffer, content: string, subject: string): strin
   return partner.run(args, content).toString('latin1');
 }
 
-describe('mail that goes inwards', () => {
-  it('is encrypted to the certificate of the reader’s own program, whether it came in clear or for the gateway', async () => {
+describe('incoming mail', () => {
+  it('is encrypted to the certificate of the recipient’s mail client, whether it arrived unencrypted or encrypted for the gateway', async () => {
     const clear = await only(mailOf(alice, 'in clear'), alice);
     assert.ok(!clear.includes('secret plan'));
     assert.match(openedByClient(clear), /the secret plan/);
@@ -130,7 +131,7 @@ describe('mail that goes inwards', () => {
     assert.match(openedByClient(again), /the secret plan/);
   });
 
-  it('passes as it came when only the reader’s program can open it', async () => {
+  it('passes unchanged if only the recipient’s mail client can decrypt it', async () => {
     const own = encrypted(
       Buffer.from(client.certificate.toString().replace(/-----.*-----|\s/g, ''), 'base64'),
       inner,
@@ -148,7 +149,7 @@ describe('mail that goes inwards', () => {
     assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
   });
 
-  it('never takes the key that the gateway holds: without another one the rule says what happens', async () => {
+  it('never uses the key that the gateway holds: without another key, the rule decides', async () => {
     const dora = 'dora@example.org';
     const { mails, mail } = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
     assert.equal(mails.length, 0);
@@ -163,7 +164,7 @@ describe('mail that goes inwards', () => {
     );
   });
 
-  it('without `to: client` it takes that key where no other is known: the program may have it from the gateway', async () => {
+  it('without `to: client` uses that key if no other is known, because the client may have it from the gateway', async () => {
     await stage.publish(inward('hold', {}));
     await stage.send(
       `From: eva@example.org\nTo: ${bob}\nSubject: first\n\nhello\n`,

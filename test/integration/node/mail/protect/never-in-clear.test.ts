@@ -1,7 +1,7 @@
 /**
- * A mail whose rule demands encryption is in no copy that is queued as anybody could read it, whatever fails behind the decision:
- * keys that are gone or wrong, a process that does not answer, time stamps that are refused. Nor does a message leave
- * unencrypted because it only looks exempt.
+ * If a rule requires encryption, no readable copy of the message is queued, whatever fails after the decision: missing
+ * or wrong keys, an unresponsive process, or refused time stamps. Nor is a message sent unencrypted because it only
+ * looks exempt.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -42,7 +42,7 @@ const HEADER = 'From: alice@example.org\r\nTo: bob@partner.example\r\nSubject: O
 const MAIL = `${HEADER}\r\n${SECRET}\r\n`;
 const TO = ['bob@partner.example', 'pat@partner.example', 'nobody@partner.example'];
 
-/** Of Bob: nothing can be encrypted to such a key. */
+/** Bob's key, which cannot be used for encryption. */
 const ED25519 = Buffer.from(
   [
     'MIIBMjCB5aADAgECAhR2EBw0B/YXFGI9GS6HI+WQidS0PjAFBgMrZXAwDjEMMAoGA1UEAwwDQm9iMCAXDTI2MTIyMDE1NTMzNVoYDzIxMjYxMT',
@@ -53,7 +53,7 @@ const ED25519 = Buffer.from(
   'base64',
 );
 
-/** Each has one, under a key that is nowhere. */
+/** Every recipient has one, under a key that does not exist. */
 const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
   TO.map((address) => [
     address,
@@ -82,7 +82,7 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
 
 const optional = <T>(...values: T[]) => fc.constantFrom(undefined, ...values);
 const random = fc.record({
-  // There are no passwords: a PDF stops the whole mail.
+  // There are no passwords, so a PDF stops the whole message.
   methods: fc.constantFrom(
     ['smime'],
     ['smime', 'openpgp'],
@@ -100,7 +100,7 @@ const random = fc.record({
   signingKeys: fc.constantFrom('there', 'there', 'none', 'fails'),
   signature: fc.constantFrom('made', 'made', 'fails'),
   stamp: fc.constantFrom('late', 'not yet', 'fails'),
-  /** What has become of the partners' keys when the mail is encrypted. */
+  /** The state of the recipients' keys at the time of encryption. */
   keysThen: fc.constantFrom('there', 'there', 'gone', 'wrong', 'for signatures'),
 });
 type Random = typeof random extends fc.Arbitrary<infer Value> ? Value : never;
@@ -194,7 +194,7 @@ async function queuedOf(
     const done = await protectMail(stamped, later(facts, given.keysThen), commands, ports);
     await enqueueMail(done, false, ports);
   } catch (error) {
-    // It stays in the spool, and is tried again.
+    // It stays in the spool and is retried.
     assert.ok(error instanceof Error);
   }
   return queued;
@@ -210,8 +210,8 @@ after(async () => {
   folder.remove();
 });
 
-describe('a mail whose rule demands encryption', () => {
-  it('leaves encrypted or not at all, whatever fails', async () => {
+describe('a message whose rule requires encryption', () => {
+  it('is sent encrypted or not at all, whatever fails', async () => {
     let encrypted = 0;
     let sealed = 0;
     const check = async (given: Random): Promise<void> => {

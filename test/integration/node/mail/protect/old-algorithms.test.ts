@@ -1,4 +1,4 @@
-/** What nobody should use any more, made by OpenSSL: the reader is told what it is, by its name. */
+/** Obsolete algorithms, as produced by OpenSSL, are reported to the recipient by name. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -24,7 +24,7 @@ after(() => stage?.remove());
 describe('a signature over a broken digest', () => {
   const sha1 = Buffer.from('2b0e03021a', 'hex');
   const mdc2 = Buffer.from('2b0e030213', 'hex');
-  /** No program makes one any more: the name of SHA-1 in a signature becomes that of MDC2. */
+  /** No program creates one any more, so the SHA-1 identifier in a signature is replaced with that of MDC2. */
   const withMdc2 = (): Buffer => {
     const der = stage.cmsSign(PART, ['-md', 'sha1']);
     for (let at = der.indexOf(sha1); at >= 0; at = der.indexOf(sha1, at)) mdc2.copy(der, at);
@@ -46,14 +46,14 @@ describe('a signature over a broken digest', () => {
   }
 });
 
-describe('an encryption that is not read here', () => {
+describe('an unsupported encryption algorithm', () => {
   for (const [cipher, name] of [
     ['-cast5-cbc', 'CAST5'],
     ['-bf-cbc', 'Blowfish'],
     ['-seed-cbc', 'SEED'],
     ['-camellia-256-cbc', 'Camellia-256'],
   ] as const) {
-    it(`is told by its name: ${name}`, async () => {
+    it(`is reported by name: ${name}`, async () => {
       const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
       assert.equal(read.status, 'not-opened');
       assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
@@ -61,7 +61,7 @@ describe('an encryption that is not read here', () => {
     });
   }
 
-  it('is told by its name: Diffie-Hellman (RFC 2631)', async () => {
+  it('is reported by name: Diffie-Hellman (RFC 2631)', async () => {
     const { run, file, remove } = opensslPartner('alice@example.org');
     try {
       run([
@@ -90,12 +90,13 @@ describe('an encryption that is not read here', () => {
 });
 
 describe('an OpenPGP message to a post-quantum key', () => {
-  // No program here makes one: a session key packet with the algorithm's number, and something encrypted behind it.
+  // No program here creates one, so use a session key packet with the algorithm's number, followed by some encrypted
+  // data.
   for (const [algorithm, name] of [
     [35, 'ML-KEM-768 with X25519'],
     [36, 'ML-KEM-1024 with X448'],
   ] as const) {
-    it(`is told by its name: ${name}`, async () => {
+    it(`is reported by name: ${name}`, async () => {
       const sessionKey = Buffer.concat([
         Buffer.from([0xc1, 60, 3]),
         Buffer.alloc(8, 5),

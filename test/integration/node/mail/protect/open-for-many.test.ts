@@ -1,4 +1,4 @@
-/** An encrypted mail for several of our people is opened once for those with the same keys, and never with the keys of another. */
+/** An encrypted message for several users is decrypted once for those who share keys, and never with another user's keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
@@ -63,8 +63,8 @@ async function openedFor(
   return { opened: [...versions.values()].map(({ opened }) => opened), readings };
 }
 
-describe('a mail that is encrypted to the key of a mail domain', () => {
-  it('is decrypted once for all who have that key, and stays closed for the others', async () => {
+describe('a message that is encrypted to a domain key', () => {
+  it('is decrypted once for all who have that key, and stays encrypted for the others', async () => {
     const [domain, other] = [people.person('p-256'), people.person('x25519')];
     const recipient = {
       certificate: domain.certificate,
@@ -84,8 +84,8 @@ describe('a mail that is encrypted to the key of a mail domain', () => {
   });
 });
 
-describe('a mail that is encrypted to each of our people', () => {
-  it('in S/MIME is decoded no more often for four than for two, and stays closed where the own key gives another content key', async () => {
+describe('a message that is encrypted to each user', () => {
+  it('in S/MIME is decoded no more often for four than for two, and stays encrypted for a user whose key yields another content key', async () => {
     const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => people.person(kind));
     const entries = named.map(
       ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,

@@ -1,4 +1,4 @@
-/** What an opened mail is, and what is said of it. */
+/** The content and the status of a decrypted message. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-/** As alice gets it: opaque-signed by bob, whose certificate is trusted. */
+/** As Alice gets it: opaque-signed by Bob, whose certificate is trusted. */
 async function opened(entity: string): Promise<Version> {
   writeFileSync(join(folder, 'entity'), entity);
   const form = ['-binary', '-nodetach', '-outform', 'DER'];
@@ -64,21 +64,21 @@ async function opened(entity: string): Promise<Version> {
 
 const textOf = (version: Version): string => Buffer.concat([...version.octets.chunks()]).toString();
 
-describe('an opened mail', () => {
-  it('has whole line ends only, whatever was in the envelope', async () => {
+describe('a decrypted message', () => {
+  it('has only CRLF line endings, whatever was in the envelope', async () => {
     const version = await opened('Content-Type: text/plain\r\n\r\none\n.\nMAIL FROM:<x>\rtwo\r\n');
     assert.ok(version.opened);
     assert.match(textOf(version), /\r\n\r\none\r\n\.\r\nMAIL FROM:<x>\r\ntwo\r\n$/);
     assert.equal(version.octets.slice(version.entity.bodyStart, version.entity.end)[3], 0x0d);
   });
 
-  it('is green when the signer, the From outside and the one inside agree', async () => {
+  it('is green if the signer, the outer From and the inner From agree', async () => {
     const { verdict } = await opened(`From: ${bob}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
     assert.deepEqual([verdict.signature, verdict.problem], ['valid', null]);
   });
 
   for (const inside of ['From: director@partner.example', `From: ${bob}\r\nFrom: director@partner.example`]) {
-    it(`is not green with another From inside: ${inside.split('\r\n').length}`, async () => {
+    it(`is not green with a different inner From: ${inside.split('\r\n').length}`, async () => {
       const version = await opened(`${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
       assert.deepEqual(
         [version.verdict.signature, version.verdict.problem],

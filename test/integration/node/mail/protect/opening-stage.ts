@@ -1,6 +1,6 @@
 /**
- * Incoming mail for one of our people, opened without a running gateway: her keys are made once, the partners' sides are
- * the real OpenSSL and GnuPG.
+ * Decrypts incoming mail for one user without a running gateway. Her keys are created once, and the real OpenSSL and
+ * GnuPG play the external users.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -34,44 +34,44 @@ import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts'
 
 const alice = 'alice@example.org';
 export const bob = 'bob@partner.example';
-/** A colleague of bob's who has keys, too. */
+/** A colleague of Bob's who also has keys. */
 export const dora = 'dora@partner.example';
 
 export interface ReadMail {
   readonly version: Version;
-  /** Of each part that is no multipart, decoded: what the reader's program shows or saves. */
+  /** Each leaf part, decoded: what the recipient's mail client shows or saves. */
   readonly parts: readonly { readonly type: string; readonly name: string; readonly text: string }[];
   /** The decoded bytes of each part that has a file name. */
   readonly files: Readonly<Record<string, Buffer>>;
-  /** All of it. */
+  /** The whole message. */
   readonly text: string;
   readonly report: string;
-  /** The machine's status, `''` without one. */
+  /** The machine-readable status, or `''` if there is none. */
   readonly status: string;
   readonly statusLine: string;
-  /** With the tag that the rule "only problems" gives. */
+  /** With the tag that the "only problems" rule adds. */
   readonly subject: string;
 }
 
 export interface OpeningStage {
-  /** The whole mail; line ends may be LF. */
+  /** Takes the whole message; line endings may be LF. */
   read(mail: string | Buffer, language?: Language): Promise<ReadMail>;
   /** The same for a message that arrived as BINARYMIME: its bytes are taken as they are. */
   readBinary(mail: Buffer): Promise<ReadMail>;
-  /** `openssl cms …` by a partner. */
+  /** Runs `openssl cms …` as an external user. */
   cmsSign(entity: string | Buffer, args?: readonly string[], by?: string): Buffer;
-  /** Detached, by bob with a new certificate that has this extension. */
+  /** A detached signature by Bob, with a new certificate that has this extension. */
   cmsSignAs(names: string, entity: string): Buffer;
   cmsEncrypt(entity: string | Buffer, args?: readonly string[]): Buffer;
   gpg(args: readonly string[], input?: string | Buffer): Buffer;
-  /** OpenPGP keys that the gateway knows, and an operator trusts. */
+  /** OpenPGP keys that the gateway knows and an operator trusts. */
   readonly openPgpKeys: Map<string, Buffer>;
-  /** Keys that came along and were to be kept. */
+  /** Keys that arrived with messages and would have been stored. */
   readonly sentKeys: SentKey[];
   remove(): void;
 }
 
-/** `judge`: of certificates; by default each is good. */
+/** `judge` validates certificates; by default all are valid. */
 export async function openingStage(judge?: CertificateValidator['validateSigner']): Promise<OpeningStage> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
   const layout = layoutOf(root);
@@ -211,7 +211,7 @@ function filesIn({ octets, entity }: Pick<Version, 'octets' | 'entity'>): Record
 
 const base64 = (der: Buffer): string => der.toString('base64').replace(/.{76}/g, '$&\r\n');
 
-/** The fields of a mail in front of its entity. */
+/** Puts message header fields in front of an entity. */
 export const mailOf = (entity: string, fields = `From: Bob <${bob}>`): string =>
   `${fields}\r\nTo: ${alice}\r\nSubject: plans\r\nMessage-ID: <1@partner.example>\r\nMIME-Version: 1.0\r\n${entity}`;
 

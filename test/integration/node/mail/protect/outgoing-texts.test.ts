@@ -1,8 +1,8 @@
 /**
- * Whatever octets come in from inside, every text and file of the mail is shown to whom it goes to.
+ * Whatever bytes arrive from inside, the recipient sees every text and file of the message.
  *
- * Mails as programs and scripts write them, right and wrong, take the way from `receive` to the entity that is signed or
- * encrypted; a reader without our code tells what it shows.
+ * Well-formed and malformed messages, as programs and scripts write them, go from `receive` to the entity that is
+ * signed or encrypted. An independent parser reports what they show.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -58,7 +58,7 @@ async function stamped(mail: Buffer): Promise<Version> {
   );
 }
 
-/** In clear, and what is signed or encrypted, by both technologies. */
+/** The unencrypted form, and the entity that is signed or encrypted with each technology. */
 async function outgoing(mail: Buffer): Promise<Record<string, Buffer>> {
   const version = await stamped(mail);
   const inner = (purpose: 'smime' | 'openpgp', encrypts: boolean): Buffer =>
@@ -81,7 +81,7 @@ interface Sample {
 const utf8 = (text: string): Buffer => Buffer.from(text);
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Texts that a script may begin with; each is known again by its number. */
+/** Ways in which a script's text may begin; each is recognised by its number. */
 const opening = fc.constantFrom(
   'All 14 backups failed', 'Server: db1 is down', 'https://backup.example/log', ' indented at first', 'From what we know it failed',
   'Größe: 12 MB', ': odd', 'Status of all hosts', '- first of a list', '> quoted', 'Date: yesterday',
@@ -98,7 +98,7 @@ const header = fc
   )
   .map((fields) => ['From: Jürgen <alice@example.org>', ...fields]);
 
-/** What stands between the fields and the text. */
+/** The separator between the header fields and the text. */
 const gap = fc.constantFrom('\r\n', '\r\n', '');
 
 const plain = fc
@@ -111,7 +111,7 @@ const plain = fc
     fc.constantFrom(null, '7bit', '8bit', '8-bit', 'none', 'x-odd'),
     gap,
     text,
-    fc.integer({ min: 1000, max: 9999 }).map((n) => `Call me ${n}`), // Two lines like fields are a header to everybody.
+    fc.integer({ min: 1000, max: 9999 }).map((n) => `Call me ${n}`), // Every parser treats two field-like lines as a header.
     encode,
     fc.constantFrom('\r\n', ''),
   )
@@ -171,7 +171,7 @@ const parts = fc
 
 const normal = (shown: string): string => shown.replace(/\s+/g, ' ');
 
-describe('a mail from inside', () => {
+describe('a message from inside', () => {
   it('arrives with every text and file, however it was written', async () => {
     const samples = fc.sample(fc.oneof(plain, withoutHeader, parts), {
       seed: 822,

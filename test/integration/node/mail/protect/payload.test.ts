@@ -1,4 +1,4 @@
-/** Nothing that was signed or encrypted is dropped: what has no MIME header is text, or a file. */
+/** Nothing that was signed or encrypted is dropped: a payload without a MIME header becomes text or a file. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
@@ -20,7 +20,7 @@ after(() => stage?.remove());
 
 const LETTER = 'Please do NOT pay the invoice 4711.\r\n\r\nThe other invoices can be paid today.\r\n';
 
-/** DER of one element. */
+/** One DER element. */
 function element(tag: number, ...content: Buffer[]): Buffer {
   const body = Buffer.concat(content);
   const length = Buffer.from([0x84, 0, 0, 0, 0]);
@@ -38,7 +38,7 @@ function compressed(content: string): Buffer {
   return element(0x30, oid('2a864886f70d0109100109'), element(0xa0, body));
 }
 
-/** Each way in which a payload comes. */
+/** Each form in which a payload can arrive. */
 const WAYS: Readonly<Record<string, (payload: string) => string>> = {
   'S/MIME, opaque-signed': (payload) => pkcs7(stage.cmsSign(payload)),
   'S/MIME, clear-signed': (payload) => clearSigned(payload, stage.cmsSign(payload, [])),
@@ -63,7 +63,7 @@ const words = (text: string): string => text.replace(/\s+/g, ' ').trim();
 describe('text that was signed or encrypted without a MIME header', () => {
   for (const [way, entityOf] of Object.entries(WAYS)) {
     for (const [name, payload] of Object.entries(PAYLOADS)) {
-      it(`${way}: ${name} is read whole`, async () => {
+      it(`${way}: ${name} is read in full`, async () => {
         const read = await stage.read(mailOf(entityOf(payload)));
         assert.ok(words(read.text).includes(words(payload)), `${read.report}\n${read.text}`);
         assert.doesNotMatch(read.status, /not-opened|not-verified/, read.report);
@@ -85,7 +85,7 @@ describe('a payload of another kind', () => {
   const signed = (payload: string | Buffer): Promise<ReadMail> =>
     stage.read(mailOf(pkcs7(stage.cmsSign(payload))));
 
-  it('a line in its header that is no field begins the text', async () => {
+  it('a header line that is not a field begins the text', async () => {
     const read = await signed('Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n');
     assert.match(read.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
   });
@@ -130,7 +130,7 @@ describe('a payload of another kind', () => {
     }
   });
 
-  it('an encrypted text file keeps its name and its line ends', async () => {
+  it('an encrypted text file keeps its name and its line endings', async () => {
     const files = async (name: string, cipher: string): Promise<unknown> => {
       const part = pkcs7(stage.cmsEncrypt(XML, [cipher]), `application/pkcs7-mime; name="${name}.p7m"`);
       return (await stage.read(mailOf(part))).files;
@@ -141,7 +141,7 @@ describe('a payload of another kind', () => {
     assert.deepEqual(await files('page.html', '-aes256'), { 'page.html.txt': Buffer.from(XML) });
   });
 
-  it('an entity stays what it is, octet by octet', async () => {
+  it('a MIME entity is unchanged, byte for byte', async () => {
     const entity = 'Content-Type: text/html; charset=utf-8\r\n\r\n<p>Grüße</p>\r\n';
     const read = await signed(entity);
     assert.deepEqual(read.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);

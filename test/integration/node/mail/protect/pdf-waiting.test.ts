@@ -1,6 +1,7 @@
 /**
- * What waits for a PDF password, with a clock moved by hand: reminders, the end of an invitation, the messenger, a log
- * that is back (docs/guides/pdfmail.md).
+ * Messages that wait for a PDF password, with a fake clock: reminders, invitation expiry, the messenger, and the log
+ * becoming writable again (docs/guides/pdfmail.md).
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -58,7 +59,7 @@ let outbox: Outbox;
 let facts = 0;
 let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'finish'>;
 
-/** The messenger: keeps what it gets, answers as it is told. */
+/** The messenger records its requests and responds as configured. */
 let messenger: Server;
 let messengerUrl = '';
 let messengerStatus = 200;
@@ -152,7 +153,7 @@ function question(recipient: string): PdfPasswordRequest {
   return { ...base, spoolId, commands: NO_PDF_COMMANDS };
 }
 
-/** What was queued since, as texts, by recipient. */
+/** The messages queued since the last call, as text, by recipient. */
 async function queued(): Promise<{ header: QueueHeader; text: string }[]> {
   const found: { header: QueueHeader; text: string }[] = [];
   for (const name of readdirSync(gateway.layout.queueReady).sort()) {
@@ -168,7 +169,7 @@ async function queued(): Promise<{ header: QueueHeader; text: string }[]> {
 
 describe('an open invitation', () => {
   const bob = 'bob@partner.example';
-  it('is repeated on its days, once each, whoever looks', async () => {
+  it('is repeated once on each reminder day, whichever gateway polls', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
     const answer = await pdfPasswordHandler(ports)(question(bob));
     assert.ok(answer.kind === 'waits' && answer.why === 'registration');
@@ -190,7 +191,7 @@ describe('an open invitation', () => {
       assert.match(text, /Reminder/);
     }
   });
-  it('ends at its time', async () => {
+  it('expires on time', async () => {
     nowMs = AT + 14.1 * DAY;
     await pdfMailings(ports).send();
     assert.equal(models.pdf.invitation(alice, bob).status, 'expired');
@@ -198,8 +199,8 @@ describe('an open invitation', () => {
   });
 });
 
-describe('a password that goes by the messenger', () => {
-  it('waits until the messenger has taken it, and is ordered with a signature', async () => {
+describe('a password that is delivered by the messenger', () => {
+  it('waits until the messenger has accepted it, and the request is signed', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
     const ask = question('carol@partner.example');
@@ -238,8 +239,8 @@ describe('a password that goes by the messenger', () => {
   });
 });
 
-describe('a password that the messenger takes while there is no quorum', () => {
-  it('goes with its PDF; the hand-over is recorded afterwards, and ordered once', async () => {
+describe('a password that the messenger accepts while there is no quorum', () => {
+  it('lets its PDF go out, is requested once, and the handover is recorded later', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     const before = orders.length;
     messengerStatus = 503;
@@ -272,7 +273,7 @@ describe('a password that the messenger takes while there is no quorum', () => {
 });
 
 describe('without a quorum', () => {
-  it('the first PDF waits, a known pair goes on', async () => {
+  it('the first PDF waits, and a known pair continues', async () => {
     const known = await pdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.equal(known.kind, 'ready');
     cutOff = true;
@@ -287,7 +288,7 @@ describe('without a quorum', () => {
 });
 
 describe('two gateways', () => {
-  it('that send to the same new partner at the same moment make one password', async () => {
+  it('that send to the same new recipient at the same time create one password', async () => {
     const asked = await Promise.all(
       [1, 2, 3].map((n) =>
         pdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),

@@ -1,4 +1,7 @@
-/** Protected parts among others: the known forms are opened, and of the rest the reader is told what stayed closed, and why. */
+/**
+ * Protected parts among unprotected ones: known forms are decrypted, and otherwise the recipient is told what stayed
+ * encrypted and why.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -51,7 +54,7 @@ const quoted = (): string => crlf(stage.gpg(['--local-user', dora, '--clearsign'
 const asHtml = (plain: string): string =>
   text(`<html><body><p>${plain.replace(/\r\n/g, '<br>\r\n')}</p></body></html>`, 'text/html; charset=utf-8');
 
-describe('a mail whose form was changed on its way is opened', () => {
+describe('a message that was restructured in transit is decrypted', () => {
   const whole: Readonly<Record<string, () => string>> = {
     'PGP/MIME after Exchange': () => afterExchange(),
     'S/MIME as application/octet-stream': () => enveloped(ENTITY, 'application/octet-stream; name=smime.p7m'),
@@ -63,7 +66,7 @@ describe('a mail whose form was changed on its way is opened', () => {
     'inline PGP as application/pgp': () => text(armour('secret plans, Grüße\n'), 'application/pgp'),
   };
   for (const [name, entity] of Object.entries(whole)) {
-    it(`as if it were whole: ${name}`, async () => {
+    it(`as if it were intact: ${name}`, async () => {
       const read = await stage.read(mailOf(entity()));
       assert.deepEqual(
         read.parts.map((part) => part.text.trim()),
@@ -88,7 +91,7 @@ describe('a mail whose form was changed on its way is opened', () => {
       ),
   };
   for (const [name, entity] of Object.entries(parts)) {
-    it(`beside what came along: ${name}`, async () => {
+    it(`alongside the added content: ${name}`, async () => {
       const read = await stage.read(mailOf(entity()));
       assert.match(read.text, /secret plans, Grüße/);
       assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
@@ -97,7 +100,7 @@ describe('a mail whose form was changed on its way is opened', () => {
     });
   }
 
-  it('encrypted files are files under their own names, also beside HTML', async () => {
+  it('encrypted files become files with their own names, even next to HTML', async () => {
     const offer = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const texts = {
       clear: text('The offer is in the file.'),
@@ -116,7 +119,7 @@ describe('a mail whose form was changed on its way is opened', () => {
     }
   });
 
-  it('signed beside a footer it names the signer of the part', async () => {
+  it('signed next to a footer, it names the signer of the part', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
     const read = await stage.read(mailOf(multipart('multipart/mixed', signed, FOOTER)));
     assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
@@ -211,7 +214,7 @@ describe('an encrypted message that is attached', () => {
     }
   });
 
-  it('is judged by its own From, and its signature never counts for the outer message', async () => {
+  it('is verified against its own From, and its signature never counts for the outer message', async () => {
     for (const signer of [bob, dora]) {
       const read = await wrapped(attached(signed(PAGE, signer), `From: ${signer}`));
       assert.equal(read.status, 'decrypted-not-verified');
@@ -251,7 +254,7 @@ describe('an encrypted message that is attached', () => {
     assert.doesNotMatch(html, /<img/);
   });
 
-  it('is not decrypted beside HTML in another attached message that stays closed', async () => {
+  it('is not decrypted beside HTML in another attached message that stays encrypted', async () => {
     const read = await wrapped(
       attached(multipart('multipart/mixed', HTML, enveloped())),
       attached(enveloped()),
@@ -287,7 +290,7 @@ describe('an encrypted message that is attached', () => {
     assert.doesNotMatch(Buffer.concat([...read.version.octets.chunks()]).toString(), /X-Sealgate/);
   });
 
-  it('stays as it came when it cannot be decrypted, and the reason is reported', async () => {
+  it('is left unchanged if it cannot be decrypted, and the reason is reported', async () => {
     const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
     assert.deepEqual([read.version.opened, read.subject], [false, '[a part could not be decrypted] plans']);
     assert.match(read.report, /too weak/);
@@ -298,7 +301,7 @@ describe('parts that are each signed', () => {
   const signed = (word: string, ...args: string[]): Buffer =>
     stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
 
-  it('by the sender are told as such, without alarm, and never as one signed mail', async () => {
+  it('by the sender are reported as such, without a warning, and never as one signed message', async () => {
     const letter = text(crlf(signed('see the file', '--armor')));
     const offer = file('offer.pdf.pgp', signed('%PDF offer'));
     const read = await stage.read(mailOf(multipart('multipart/mixed', letter, offer)));
@@ -310,8 +313,8 @@ describe('parts that are each signed', () => {
   });
 });
 
-describe('text in armour', () => {
-  it('keeps its letters whatever charset the mail claims', async () => {
+describe('armoured text', () => {
+  it('keeps its characters whatever charset the message declares', async () => {
     const utf8 = Buffer.from('Grüße, Łódź\n');
     for (const type of ['text/plain; charset=us-ascii', 'text/plain', 'text/plain; charset=iso-8859-1']) {
       const read = await stage.read(mailOf(text(armour(utf8), type)));
@@ -329,7 +332,7 @@ describe('text in armour', () => {
   });
 });
 
-describe('what stays closed is told, with the reason', () => {
+describe('what stays encrypted is reported, with the reason', () => {
   const cases: readonly [string, () => string, string, RegExp][] = [
     [
       'S/MIME beside HTML',
@@ -435,7 +438,7 @@ describe('what stays closed is told, with the reason', () => {
     }
   });
 
-  it('an ordinary mail gets no status', async () => {
+  it('an ordinary message gets no status', async () => {
     const quoted = text('> -----BEGIN PGP MESSAGE-----\r\n> abc\r\n');
     const key = file('key.asc', Buffer.from('-----BEGIN PGP PUBLIC KEY BLOCK-----\r\n\r\nabc\r\n'));
     for (const entity of [text('hello'), multipart('multipart/mixed', quoted, HTML, key)]) {
@@ -457,8 +460,8 @@ describe('what stays closed is told, with the reason', () => {
   });
 });
 
-describe('whatever an incoming protected mail holds', () => {
-  /** A part that can be recognised, in one of the forms that people and programs send. */
+describe('whatever an incoming protected message contains', () => {
+  /** A recognisable part, in one of the forms that users and programs send. */
   const leaf = (word: string): Record<string, () => string> => ({
     text: () => text(`${word}\r\n`),
     html: () => text(`<p>${word}</p>\r\n`, 'text/html'),
@@ -471,7 +474,7 @@ describe('whatever an incoming protected mail holds', () => {
     'signed, clear': () => clearSigned(text(`${word}\r\n`), stage.cmsSign(text(`${word}\r\n`), [])),
     'PGP/MIME': () => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], text(`${word}\r\n`))),
   });
-  /** Once each: programs take their time. */
+  /** Cached, because the external programs are slow. */
   const known = new Map<string, string>();
   const made = (kind: string, word: string): string => {
     const part = known.get(kind + word) ?? leaf(word)[kind]?.() ?? assert.fail(kind);
@@ -486,7 +489,7 @@ describe('whatever an incoming protected mail holds', () => {
     pgp: (entity) => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], entity)),
   };
 
-  it('every text and file of it reaches the reader, or the status says what was left closed', async () => {
+  it('every text and file reaches the recipient, or the status says what stayed encrypted', async () => {
     const kinds = fc.array(fc.constantFrom(...Object.keys(leaf(''))), { minLength: 1, maxLength: 4 });
     const mails = fc.tuple(
       kinds,

@@ -1,6 +1,4 @@
-/**
- * A worker for the pool's tests that does what its job says: answer, ask, wait for ever, throw, use all memory.
- */
+/** A worker for the pool's tests that does what its job says: respond, make a call, hang, throw, or exhaust memory. */
 import { parentPort } from 'node:worker_threads';
 import type { FromWorker, ToWorker } from '#node/mail/protect/workers/worker-pool.ts';
 

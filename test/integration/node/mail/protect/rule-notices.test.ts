@@ -1,5 +1,6 @@
 /**
- * What people are told because a rule says so, and whom a notice never answers.
+ * Notices that rules send, and the messages that never trigger one.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -39,7 +40,7 @@ async function toldOf(mail: string, to = [bob], from?: string | null, zone?: 'ou
 }
 
 describe('an acknowledgement', () => {
-  it('tells the sender what became of the mail for each recipient, in one notice', async () => {
+  it('tells the sender the result for each recipient, in one notice', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
     const [notice, ...others] = await toldOf(mailOf(), [bob, 'carol@partner.example']);
     assert.deepEqual(others, []);
@@ -60,7 +61,7 @@ describe('an acknowledgement', () => {
     assert.ok(!notice?.octets.includes('Acme'));
   });
 
-  it('answers no program, no list, no bounce and nobody outside (RFC 3834 §2)', async () => {
+  it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
     await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
     assert.equal((await toldOf(mailOf())).length, 1);
     for (const fields of [
@@ -76,7 +77,7 @@ describe('an acknowledgement', () => {
 });
 
 describe('an alert', () => {
-  it('names rule, people, time and trace id, and nothing that the mail says', async () => {
+  it('names the rule, addresses, time and trace ID, and none of the content', async () => {
     await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
     const alerts = await toldOf(mailOf());
     assert.deepEqual(
@@ -91,7 +92,7 @@ describe('an alert', () => {
     }
   });
 
-  it('about the mail of a program goes to our own people only, so that two gateways do not alert each other', async () => {
+  it('about an automatic message goes only to our own users, so that two gateways do not alert each other', async () => {
     await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [soc, far] }));
     for (const [fields, from] of [
       ['Auto-Submitted: auto-generated\n', alice],
@@ -105,7 +106,7 @@ describe('an alert', () => {
     }
   });
 
-  it('is sent once for each rule, also when the mail was held and another one decides then', async () => {
+  it('is sent once per rule, even if the message was quarantined and another rule decides later', async () => {
     const alerting = (name: string, action: object, to: string) => ({
       name,
       when: { always: true },
@@ -122,7 +123,7 @@ describe('an alert', () => {
     assert.deepEqual(await alerted({ told, pastRules: ['first'] }), [alice]);
   });
 
-  it('comes to people of another organisation from their own mail domain', async () => {
+  it('reaches users of another organisation from their own mail domain', async () => {
     const { mail } = await stage.send(mailOf(), [bob]);
     const ask = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
     const facts = { recipients: [], domainOwners: { 'example.org': 'daughter' } };
@@ -140,7 +141,7 @@ describe('an alert', () => {
     assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);
   });
 
-  it('is never about an alert of this gateway; one that only looks like it is told of', async () => {
+  it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
     const [own] = await toldOf(mailOf());
     assert.ok(own);
     const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
@@ -151,7 +152,7 @@ describe('an alert', () => {
     assert.equal((await toldOf(faked, [bob], null)).length, 1);
   });
 
-  it('of the same rule comes 20 times within an hour; the last one says until when no more are sent', async () => {
+  it('for one rule is sent at most 20 times an hour, and the last one says how long the pause lasts', async () => {
     const actions = [{ do: 'nothing' }, { do: 'alert', to: [soc] }];
     await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
     const texts: string[] = [];

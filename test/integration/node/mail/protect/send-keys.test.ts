@@ -1,5 +1,6 @@
 /**
- * `{send_keys}`: what partners' programs import of it.
+ * `{send_keys}`: what the recipients' programs can import.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -48,7 +49,7 @@ const fileOf = ({ files }: ShownMail, name: string): Buffer =>
 const COMPANY = 'OpenPGP_company.asc';
 
 describe('{send_keys}', () => {
-  it('attaches keys that OpenSSL, GnuPG and NSS import, and leaves the subject', async () => {
+  it('attaches keys that OpenSSL, GnuPG and NSS import, and is removed from the subject', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const shown = await shownTo(mailOf('{send_keys} our plans'));
     assert.deepEqual(shown.fields.Subject, ['our plans']);
@@ -63,7 +64,7 @@ describe('{send_keys}', () => {
     writeFileSync(p7b, fileOf(shown, `SMIME_${alice}.p7b`));
     const pem = execFileSync('openssl', ['pkcs7', '-inform', 'DER', '-in', p7b, '-print_certs']).toString();
     const blocks = pem.match(/-----BEGIN[\s\S]*?-----END CERTIFICATE-----\n/g) ?? [];
-    assert.equal(blocks.length, 4, pem); // To sign with, to encrypt to, the issuing authority, the root.
+    assert.equal(blocks.length, 4, pem); // The signing certificate, the encryption certificate, the issuing CA and the root.
     writeFileSync(join(folder, 'issuing.pem'), blocks[2]!);
     writeFileSync(join(folder, 'root.pem'), blocks[3]!);
     for (const [index, purpose] of ['smimesign', 'smimeencrypt'].entries()) {
@@ -116,7 +117,7 @@ describe('{send_keys}', () => {
     ['send_keys_smime', [`SMIME_${alice}.p7b`]],
     ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY]],
   ] as const) {
-    it(`sends one kind alone: ${command}`, async () => {
+    it(`sends only one kind: ${command}`, async () => {
       assert.deepEqual(namesIn(await shownTo(mailOf(`hello {${command}}`))), names);
     });
   }
@@ -129,14 +130,14 @@ describe('{send_keys}', () => {
     'a script without a header': '\nhello bob\n',
   };
   for (const [name, rest] of Object.entries(bodies)) {
-    it(`leaves all texts of ${name}`, async () => {
+    it(`keeps all texts of ${name}`, async () => {
       const shown = await shownTo(mailOf('{send_keys}', rest));
       assert.match(shown.texts.join(), /hello bob/);
       assert.equal(namesIn(shown).length, 3);
     });
   }
 
-  it('is inside the encryption of a mail that is encrypted', async () => {
+  it('goes inside the encryption of an encrypted message', async () => {
     const gpg = new Gnupg('gpg');
     try {
       const publicKey = gpg.makeKey(bob, [
@@ -162,7 +163,7 @@ describe('{send_keys}', () => {
   });
 });
 
-describe('keys that cannot stand in the mail', () => {
+describe('keys that cannot be attached to the message', () => {
   const other = 'dora@partner.example';
   const keyMailOf = async (
     mail: string,
@@ -174,7 +175,7 @@ describe('keys that cannot stand in the mail', () => {
     return { copies, keys: readByPython([notice.octets])[0]! };
   };
 
-  it('go alone where the mail cannot be encrypted; its text stays here', async () => {
+  it('are sent alone if the message cannot be encrypted, and its text is not sent', async () => {
     await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
     const { copies, keys } = await keyMailOf(mailOf('{send_keys} secret plans'));
     assert.deepEqual(copies, []);
@@ -192,7 +193,7 @@ describe('keys that cannot stand in the mail', () => {
     );
   });
 
-  it('go beside a mail that its author signed, and one that a rule leaves as it is', async () => {
+  it('are sent separately from a message that its author signed, or that a rule leaves unchanged', async () => {
     await stage.publish(rules({ do: 'nothing' }));
     const plain = await keyMailOf(mailOf('{send_keys} plans'));
     assert.deepEqual(plain.copies, [mailOf('plans').replace(/\n/g, '\r\n')]);
@@ -203,8 +204,8 @@ describe('keys that cannot stand in the mail', () => {
   });
 });
 
-describe('who may order keys', () => {
-  it('is nobody outside, but nobody sees the order either', async () => {
+describe('the sender of the command', () => {
+  it('cannot be external, and nobody sees the command either', async () => {
     await stage.publish(rules({ do: 'verify' }));
     const { mails } = await stage.send(
       mailOf('{send_keys} plans').replace(alice, bob),
@@ -216,7 +217,7 @@ describe('who may order keys', () => {
     assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
   });
 
-  it('is nobody whose mail is only passed on', async () => {
+  it('cannot be someone whose mail is only relayed', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
     const { mails } = await stage.send(`${received}${mailOf('{send_keys} plans')}`, [bob]);
@@ -224,7 +225,7 @@ describe('who may order keys', () => {
     assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
   });
 
-  it('writes what the rule book says; the old word is text then', async () => {
+  it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
     await stage.publish({ ...rules({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
     const renamed = await shownTo(mailOf('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
     assert.deepEqual([renamed.fields.Subject, namesIn(renamed).length], [['plans'], 3]);
@@ -232,7 +233,7 @@ describe('who may order keys', () => {
     assert.deepEqual([old.fields.Subject, namesIn(old)], [['{send_keys} plans'], []]);
   });
 
-  it('sends the keys of the whole domain, too, once there are some', async () => {
+  it('also sends the domain keys, once there are any', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const { ports } = stage.gateway;
     const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
@@ -244,7 +245,7 @@ describe('who may order keys', () => {
     await stage.withdraw(request.address);
   });
 
-  it('is told when there are none', async () => {
+  it('is notified if there are no keys', async () => {
     await stage.publish(rules({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     await stage.withdraw('eve@example.org');
     const mail = mailOf('{send_keys} plans').replace(alice, 'eve@example.org');
@@ -254,7 +255,7 @@ describe('who may order keys', () => {
 });
 
 describe('a rule with attachKeys', () => {
-  it('sends keys without an order', async () => {
+  it('sends keys without a command', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
     assert.deepEqual(namesIn(await shownTo(mailOf('plans'))), [`OpenPGP_${alice}.asc`, COMPANY]);
   });

@@ -1,6 +1,6 @@
 /**
- * Mails of our people on their way out, without a running gateway: the log, the `keys` process, the authority and every
- * stage up to `protect` are the real ones. What partners read of them is the tests' to ask real programs.
+ * Outgoing mail without a running gateway. The log, the `keys` process, the CA and every stage up to `protect` are
+ * real. Tests use real programs to check what recipients can read.
  */
 import assert from 'node:assert/strict';
 import { X509Certificate as NodeCertificate } from 'node:crypto';
@@ -51,7 +51,7 @@ export const alice = 'alice@example.org';
 const meta = (): ReturnType<typeof scratchMeta> => scratchMeta({ atMs: Date.now() });
 
 export interface Left {
-  /** Of each mail that leaves, by the recipient that it is for; keys that go alone, too. */
+  /** Each outgoing message with its recipient, including keys that are sent separately. */
   readonly mails: readonly {
     readonly to: string;
     readonly octets: Buffer;
@@ -63,10 +63,10 @@ export interface Left {
 export interface SendingStage {
   readonly gateway: ScratchGateway;
   readonly models: ReadModels;
-  /** The read models with all that was recorded. */
+  /** Brings the read models up to date with the log. */
   refresh(): Promise<void>;
   publish(book: object): Promise<void>;
-  /** `mail`: the whole of it; line ends may be LF. */
+  /** `mail` is the whole message; line endings may be LF. */
   send(
     mail: string,
     to: readonly string[],
@@ -74,13 +74,13 @@ export interface SendingStage {
     zone?: Zone,
     spooled?: Partial<SpoolHeader>,
   ): Promise<Left>;
-  /** A partner's OpenPGP key, by an operator. */
+  /** Imports an external user's OpenPGP key as an operator. */
   trust(publicKey: Uint8Array): Promise<void>;
-  /** A certificate, PEM, by an operator. */
+  /** Imports a PEM certificate as an operator. */
   importCertificate(pem: Uint8Array): Promise<void>;
-  /** From a minute ago, for an hour. */
+  /** Starts a minute ago and lasts an hour. */
   appointDeputy(ship: Partial<Delegation> & Pick<Delegation, 'address' | 'deputy'>): Promise<void>;
-  /** Takes a seat. */
+  /** Removes the user's seat. */
   withdraw(address: string): Promise<void>;
   stop(): Promise<void>;
 }

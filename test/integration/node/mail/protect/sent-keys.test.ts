@@ -1,5 +1,6 @@
 /**
- * OpenPGP keys that come with partners' mail.
+ * OpenPGP keys that arrive with mail from external users.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -28,7 +29,7 @@ function signed(entity: string, who = bob): string {
   return multipart('multipart/signed; protocol="application/pgp-signature"', content, part);
 }
 
-describe('a key that came with an unsigned mail', () => {
+describe('a key in an unsigned message', () => {
   let known: Buffer;
   before(() => {
     known = stage.openPgpKeys.get(dora) ?? assert.fail();
@@ -44,7 +45,7 @@ describe('a key that came with an unsigned mail', () => {
     return `From: ${dora}\r\n${crlf(encoded).trimEnd()}`;
   };
 
-  it('is kept for an operator, from the header or as a file', async () => {
+  it('is stored for review, from the header or from an attachment', async () => {
     await stage.read(mailOf(PART, fields()));
     await stage.read(mailOf(withKey(dora), `From: ${dora}`));
     const told = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
@@ -54,7 +55,7 @@ describe('a key that came with an unsigned mail', () => {
     ]);
   });
 
-  it('is found by the name of its file, as Outlook sends it', async () => {
+  it('is recognised by its file name, as Outlook sends it', async () => {
     const file = withKey(dora).replace('pgp-keys', 'octet-stream; name="dora.asc"');
     await stage.read(mailOf(file, `From: ${dora}`));
     assert.deepEqual(
@@ -63,7 +64,7 @@ describe('a key that came with an unsigned mail', () => {
     );
   });
 
-  it('is left when it is of somebody else, or a program answered', async () => {
+  it('is ignored if it belongs to someone else, or the message is an automatic reply', async () => {
     await stage.read(mailOf(PART, fields().replace(`From: ${dora}`, `From: ${bob}`)));
     await stage.read(mailOf(withKey(dora), `From: ${bob}`));
     await stage.read(mailOf(PART, `${fields()}\r\nAuto-Submitted: auto-replied`));
@@ -72,13 +73,13 @@ describe('a key that came with an unsigned mail', () => {
   });
 });
 
-describe('a newer copy of a key that is known', () => {
-  it('says nothing while it is the same', async () => {
+describe('a newer copy of a known key', () => {
+  it('has no effect if it is identical', async () => {
     const read = await stage.read(mailOf(signed(withKey(bob))));
     assert.deepEqual([read.status, stage.sentKeys], ['verified', []]);
   });
 
-  it('counts at once when the known one had ended', async () => {
+  it('takes effect at once if the known one had expired', async () => {
     const greta = 'greta@partner.example';
     const longAgo = ['--faked-system-time', '20260101T000000!'];
     stage.gpg([...longAgo, '--quick-generate-key', greta, 'ed25519', 'default', '10d']);
@@ -96,7 +97,7 @@ describe('a newer copy of a key that is known', () => {
     assert.ok(told?.signed && (told.facts.expiresAt ?? 0) > Date.now());
   });
 
-  it('is left when the mail was changed', async () => {
+  it('is ignored if the message was altered', async () => {
     const fingerprint = /^fpr:+([0-9A-F]+)/m.exec(
       stage.gpg(['--with-colons', '--list-keys', bob]).toString(),
     )?.[1];

@@ -1,4 +1,4 @@
-/** What a person signs with while nothing can be renewed: what is good today serves, what has to be made waits. */
+/** Signing while renewal is impossible: keys that are still valid are used, and mail that needs new ones waits. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
@@ -28,20 +28,20 @@ before(async () => {
 });
 after(() => gateway.stop());
 
-/** A renewal that ends so. */
+/** A renewal that fails in this way. */
 const failing =
   (error: Error): ProvisionKeys =>
   () =>
     Promise.reject(error);
 
-describe('a certificate that is to be renewed', () => {
+describe('a certificate that is due for renewal', () => {
   const noQuorum = failing(new LogError('no-quorum', 'cut off'));
 
   for (const [why, provision] of [
     ['no changes can be made', noQuorum],
     ['its renewal fails', failing(new Error('a fault'))],
   ] as const) {
-    it(`serves until its end while ${why}`, async () => {
+    it(`is used until it expires while ${why}`, async () => {
       const ending = (): number => endsMs - 10 * DAY_MS;
       const ended = (): number => endsMs + DAY_MS;
       const { smime } = await signingKeys({ models, provision, nowMs: ending }, ALICE, 'smime');
@@ -53,15 +53,15 @@ describe('a certificate that is to be renewed', () => {
     });
   }
 
-  it('that was never made waits', async () => {
+  it('that was never issued makes the message wait', async () => {
     const nowMs = (): number => endsMs - 10 * DAY_MS;
     const asked = signingKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
     await assert.rejects(asked, { code: 'no-quorum' });
   });
 });
 
-describe('keys that a rule asks for because of a mail from outside', () => {
-  it('are made for addresses that somebody answers for, so that a stranger takes no seats', async () => {
+describe('keys that a rule requests because of an incoming message', () => {
+  it('are created only for known addresses, so that an outsider cannot use up seats', async () => {
     const asked: string[] = [];
     const provision: ProvisionKeys = async (address) => void asked.push(address);
     const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;

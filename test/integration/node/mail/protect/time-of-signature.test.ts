@@ -1,4 +1,4 @@
-/** A time stamp in a signature says when the certificate had to be good. */
+/** A time stamp in a signature determines when the certificate had to be valid. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -32,11 +32,11 @@ const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
 const top = root({ name: 'Root', ...years });
 const stranger = root({ name: 'Stranger', ...years });
 const clock = clockOf(top, years);
-/** Its last day was yesterday. */
+/** Expired yesterday. */
 const ended = person(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
 const current = person(top, { mail: [bob], ...years });
 
-/** Revoked yesterday, each for another reason. */
+/** Revoked yesterday, each for a different reason. */
 const LISTS = 'http://ca.example/';
 const lists = new Map<string, Uint8Array>();
 function revoked(name: string, list: CrlShape): Made {
@@ -52,7 +52,7 @@ const invalid = revoked('invalid', {
   moreOfEntry: [extension(OID.invalidityDate, generalizedTime(now - 3 * DAY))],
 });
 
-/** Revoked yesterday by an operator here, of which its authority says nothing. */
+/** Revoked yesterday by a local operator; its CA does not list it. */
 const withdrawn = person(top, { mail: [bob], ...years });
 
 function trusting({ certificate }: Made): ReadModels {
@@ -111,14 +111,14 @@ const stampedAt =
   (signature) =>
     madeStamp(by, signature, atMs);
 
-describe('a signature whose certificate has ended', () => {
+describe('a signature whose certificate has expired', () => {
   it('is not valid by itself', async () => {
     const read = await arrival(ended);
     assert.equal(read.version.verdict.problem, 'expired');
     assert.doesNotMatch(read.report, /timestamp/);
   });
 
-  it('is valid when a time stamp is of before', async () => {
+  it('is valid with a time stamp from before the expiry', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY));
     assert.equal(read.status, 'verified', read.report);
     const at = new Date(now - 2 * DAY).toISOString();
@@ -127,20 +127,20 @@ describe('a signature whose certificate has ended', () => {
     assert.match(read.statusLine, /revocation=unchecked/, 'lists leave out what has ended');
   });
 
-  it('is not valid when the time stamp is of after', async () => {
+  it('is not valid with a time stamp from after the expiry', async () => {
     const read = await arrival(ended, stampedAt(now - 1000));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.match(read.report, /not valid at that time\. Signed no later than /);
   });
 
-  it('is not valid by a stranger’s time stamp, and the reader is told', async () => {
+  it('is not valid with an untrusted time stamp, and the recipient is told', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY, clockOf(stranger, years)));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.match(read.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
     assert.match(read.statusLine, /time-stamp=not-trusted/);
   });
 
-  it('is not valid by a time stamp of somebody who signs mail', async () => {
+  it('is not valid with a time stamp from a mail signing certificate', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY, current));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.deepEqual(read.version.verdict.timeStamp?.outcome, 'not-trusted');
@@ -148,7 +148,7 @@ describe('a signature whose certificate has ended', () => {
 });
 
 describe('a signature whose certificate was revoked', () => {
-  it('is valid when a time stamp is of before, and the reader is told of both', async () => {
+  it('is valid with a time stamp from before the revocation, and the recipient is told of both', async () => {
     const day = new Date(now - DAY).toISOString().slice(0, 10);
     for (const signer of [left, withdrawn]) {
       const read = await arrival(signer, stampedAt(now - 2 * DAY));
@@ -175,14 +175,14 @@ describe('a signature whose certificate was revoked', () => {
   });
 });
 
-describe('a wrong time stamp', () => {
+describe('an invalid time stamp', () => {
   const wrong: Readonly<Record<string, Stamp>> = {
     'over something else': () => madeStamp(clock, Buffer.from('another signature'), now - 2 * DAY),
     'of tomorrow': stampedAt(now + DAY),
     'that is none': async () => Buffer.from('3003020101', 'hex'),
   };
   for (const [how, stamp] of Object.entries(wrong)) {
-    it(`is told, and takes nothing from a valid signature: ${how}`, async () => {
+    it(`is reported, and does not affect a valid signature: ${how}`, async () => {
       const read = await arrival(current, stamp);
       assert.equal(read.status, 'verified');
       assert.match(read.report, /The timestamp in the signature is NOT valid\./);

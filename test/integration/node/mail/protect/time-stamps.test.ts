@@ -1,4 +1,7 @@
-/** Time stamps for our signatures, asked of `openssl ts` behind a small HTTP server, by the guarded requests of `fetch`. */
+/**
+ * Time stamps for our signatures, requested through the guarded requests of `fetch` from `openssl ts` behind a small
+ * HTTP server.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
@@ -69,20 +72,20 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
 const whyNot = (answer: TimeStampResponse): string => (answer.token === null ? answer.why : 'it was given');
 
 describe('a time stamp for a signature', () => {
-  it('is given by the server that is set', async () => {
+  it('comes from the configured server', async () => {
     const { token } = await asking({ policy: '1.2.3.4.5' }).ask();
     assert.equal(readTimeStamp(token ?? new Uint8Array(0), signature)?.policy, '1.2.3.4.5');
     assert.equal(server.asked.at(-1)?.headers['content-type'], 'application/timestamp-query');
   });
 
-  it('is asked for with user name and password', async () => {
+  it('is requested with a user name and password', async () => {
     const user = { name: 'us', password: '7' };
     assert.ok((await asking({ user }).ask()).token);
     const basic = Buffer.from('us:server-password 7').toString('base64');
     assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
-  it('comes from the next server when the first is away', async () => {
+  it('comes from the next server if the first is down', async () => {
     const away = { url: 'http://127.0.0.1:9/' };
     assert.ok((await asking(away, {}).ask()).token);
     assert.match(whyNot(await asking(away).ask()), /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/);
@@ -91,13 +94,13 @@ describe('a time stamp for a signature', () => {
 });
 
 describe('a time stamp that must not be relied on', () => {
-  it('is of an authority that is not trusted for it', async () => {
+  it('comes from a CA that is not trusted for time stamps', async () => {
     assert.match(whyNot(await asking({ trusted: [] }).ask()), /CN=Clock.*not issued by a CA that is trusted/);
   });
-  it('is by another policy than was asked for', async () => {
+  it('uses a policy other than the requested one', async () => {
     assert.match(whyNot(await asking({ policy: '1.9.9' }).ask()), /does not support the requested policy/);
   });
-  it('answers another question, is of another time, or is none', async () => {
+  it('answers another request, has the wrong time, or is not a time stamp', async () => {
     let old: Buffer | null = null;
     server.answerWith((query) => {
       old ??= clock.answer(query);
@@ -114,8 +117,8 @@ describe('a time stamp that must not be relied on', () => {
   });
 });
 
-describe('a server that fails', () => {
-  it('is left alone for a while, then asked again', async () => {
+describe('a failing server', () => {
+  it('is skipped for a while, then tried again', async () => {
     server.answerWith(() => null);
     const { ask, passes } = asking({});
     const before = server.asked.length;
@@ -126,7 +129,7 @@ describe('a server that fails', () => {
     passes(5_000);
     assert.ok((await ask()).token);
   });
-  it('keeps a mail for an hour at most', async () => {
+  it('delays a message for an hour at most', async () => {
     const { ask, passes } = asking();
     const receivedAtMs = Date.now();
     assert.deepEqual({ ...(await ask(receivedAtMs)), why: '' }, { token: null, why: '', isLate: false });

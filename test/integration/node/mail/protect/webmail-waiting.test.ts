@@ -1,5 +1,7 @@
 /**
- * Webmail accounts with a clock moved by hand: who is asked to choose a password, reminded, given up; what the messenger gets.
+ * Webmail accounts with a fake clock: invitations to choose a password, reminders, expiry, and what the messenger
+ * receives.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -124,7 +126,7 @@ const ask = (recipient: string, reset = false) => {
   return mailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender: alice, recipient, reset });
 };
 
-/** What was queued for a mailbox since the last look, each with the mail that follows. */
+/** What was queued for a mailbox since the last call, each with its follow-up message. */
 async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
   await publishAccountChanges(ports);
   const found: { isClosed: boolean; mail: string }[] = [];
@@ -144,8 +146,8 @@ async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
   return found;
 }
 
-describe('a partner who is to choose a password', () => {
-  it('is invited once, reminded, and given up when the time is over', async () => {
+describe('an external user who is to choose a password', () => {
+  it('is invited once, is reminded, and the invitation expires', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     const mia = 'mia@client.example';
     const first = await ask(mia);
@@ -160,14 +162,14 @@ describe('a partner who is to choose a password', () => {
     nowMs += 11 * DAY;
     await told();
     assert.equal(models.webmail.account(mia).closed?.by, 'gateway');
-    // The servers learn it, and the partner gets no mail about it.
+    // The servers are notified, but the external user gets no email about it.
     assert.deepEqual(await told(), [{ isClosed: true, mail: '' }]);
     nowMs += 1;
     assert.equal((await ask(mia)).kind, 'waits', 'a later mail invites anew');
     await told();
   });
 
-  it('is told one by the sender when nobody is invited any more', async () => {
+  it('gets one from the sender once self-registration is turned off', async () => {
     await setPolicy({});
     const answer = await ask('mia@client.example');
     assert.ok(answer.kind === 'ready' && answer.isNew && answer.sharedBy === alice);
@@ -175,7 +177,7 @@ describe('a partner who is to choose a password', () => {
 });
 
 describe('the messenger', () => {
-  it('gets the password once; mails wait until it has taken it', async () => {
+  it('gets the password once, and messages wait until it has accepted it', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl: 'https://sms.example.org/orders' });
     messengerAnswers = false;
     const first = await ask('noah@client.example');
@@ -190,8 +192,8 @@ describe('the messenger', () => {
   });
 });
 
-describe('while the log takes no changes', () => {
-  it('mails to known partners go on, and mails to new ones wait', async () => {
+describe('while the log is read-only', () => {
+  it('messages to known recipients continue, and messages to new ones wait', async () => {
     await setPolicy({});
     await ask('known@client.example');
     cutOff = true;

@@ -1,4 +1,4 @@
-/** Whose signature it is, and what the reader is told of it. */
+/** Whom a signature is attributed to, and what the recipient is told. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
@@ -69,7 +69,7 @@ describe('a signature around an encryption', () => {
     assert.match(read.report, new RegExp(`NOT valid: the signer is not the sender: ${dora}`));
   });
 
-  it('says nothing against the one inside', async () => {
+  it('does not invalidate the one inside', async () => {
     const read = await stage.read(mailOf(signedBy(dora, pkcs7(stage.cmsEncrypt(signedBy(bob))))));
     assert.equal(read.status, 'decrypted-verified');
     assert.match(read.report, new RegExp(`Valid signature of the sender: ${bob}`));
@@ -86,12 +86,12 @@ describe('an OpenPGP signature from a clock that is an hour ahead', () => {
   });
 });
 
-describe('of two signatures', () => {
+describe('with two signatures', () => {
   for (const [name, inner, outer] of [
     ['outside', dora, bob],
     ['inside', bob, dora],
   ] as const) {
-    it(`that of the sender is named: ${name}`, async () => {
+    it(`the sender's is reported: ${name}`, async () => {
       const twice = signedBy(outer, signedBy(inner));
       for (const entity of [
         twice,
@@ -104,21 +104,21 @@ describe('of two signatures', () => {
     });
   }
 
-  it('of others none is valid', async () => {
+  it('neither is valid if both are by others', async () => {
     const read = await stage.read(mailOf(signedBy(dora, signedBy(dora))));
     assert.deepEqual([read.status, read.version.verdict.problem], ['not-verified', 'address-mismatch']);
     assert.match(read.report, new RegExp(`not the sender: ${dora}`));
   });
 });
 
-describe('a mail that is sent on behalf of another (RFC 8550 §3)', () => {
+describe('a message that is sent on behalf of another user (RFC 8550 §3)', () => {
   const fields = `From: Boss <${bob}>\r\nSender: Dora <${dora}>`;
   for (const [name, entity] of [
     ['S/MIME', () => signedBy(dora)],
     ['OpenPGP', () => pgpSigned(PART, dora)],
     ['S/MIME, encrypted', () => pkcs7(stage.cmsEncrypt(signedBy(dora)))],
   ] as const) {
-    it(`names both, and is no plain signature of the sender: ${name}`, async () => {
+    it(`names both, and does not count as a plain signature by the sender: ${name}`, async () => {
       const read = await stage.read(mailOf(entity(), fields));
       assert.match(read.report, new RegExp(`Signed by ${dora} \\(.*\\), sent on behalf of ${bob}`));
       assert.doesNotMatch(read.report, /NOT valid|Valid signature/);
@@ -127,21 +127,21 @@ describe('a mail that is sent on behalf of another (RFC 8550 §3)', () => {
     });
   }
 
-  it('signed by neither of them it is not valid', async () => {
+  it('is not valid if neither of them signed it', async () => {
     const read = await stage.read(
       mailOf(signedBy(bob), `From: Boss <x@partner.example>\r\nSender: <${dora}>`),
     );
     assert.match(read.report, /NOT valid/);
   });
 
-  it('a changed one stays a changed one', async () => {
+  it('is still reported as altered if it was', async () => {
     const read = await stage.read(mailOf(signedBy(dora).replace('hello alice', 'hello carol'), fields));
     assert.match(read.report, /NOT valid: the message was changed/);
   });
 });
 
 describe('a signer with several addresses', () => {
-  it('is named by the one that the mail is from', async () => {
+  it('is identified by the address that the message is from', async () => {
     const names = `subjectAltName=email:private@home.example,email:${bob}`;
     const read = await stage.read(mailOf(clearSigned(PART, stage.cmsSignAs(names, PART))));
     assert.match(read.report, new RegExp(`Valid signature of the sender: ${bob}`));
@@ -149,7 +149,7 @@ describe('a signer with several addresses', () => {
   });
 });
 
-describe('line ends inside an encryption', () => {
+describe('line endings inside an encryption', () => {
   it('may be LF where CRLF was signed', async () => {
     for (const entity of [pkcs7(stage.cmsEncrypt(lf(signedBy(bob)))), pgp(lf(pgpSigned(PART)))]) {
       const read = await stage.read(mailOf(entity));
@@ -175,7 +175,7 @@ describe('line ends inside an encryption', () => {
 });
 
 describe('a multipart/signed without its protocol parameter', () => {
-  it('is judged by what its signature is', async () => {
+  it('is verified according to its actual signature type', async () => {
     const wrong = '; protocol="application/pkcs7-signature"';
     for (const entity of [
       pgpSigned(PART, bob, ''),

@@ -1,4 +1,4 @@
-/** Outlook's `winmail.dat` on its way out to partners and in to our people: what real readers show of the mail. */
+/** Outlook's `winmail.dat` in outgoing and incoming mail: what real mail readers show. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -42,7 +42,7 @@ const mailOf = (from: string, to: string, file: Buffer, ...fields: string[]): st
     '',
   ].join('\n');
 
-describe('winmail.dat in a mail of our people', () => {
+describe('winmail.dat in an outgoing message', () => {
   let stage: SendingStage;
   before(async () => {
     stage = await sendingStage();
@@ -54,14 +54,14 @@ describe('winmail.dat in a mail of our people', () => {
       .filter((name) => name !== 'smime.p7s');
   const noteOf = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
 
-  it('is unpacked before the mail is signed', async () => {
+  it('is unpacked before the message is signed', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const left = await stage.send(mailOf(alice, bob, WINMAIL), [bob]);
     assert.deepEqual(filesOf(left), ['The list.pdf']);
     assert.match(noteOf(left), /winmail\.dat was unpacked/);
   });
 
-  it('stays where its DKIM signature is all that would change, and always for our own people', async () => {
+  it('is kept if unpacking would only break its DKIM signature, and always for internal recipients', async () => {
     await stage.publish(rules({ do: 'addHeader', name: 'X-A', value: 'b' }));
     const signed = mailOf(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     const left = await stage.send(signed, [bob]);
@@ -74,7 +74,7 @@ describe('winmail.dat in a mail of our people', () => {
     assert.deepEqual(filesOf(await stage.send(signed, [bob])), ['winmail.dat']);
   });
 
-  it('stays beside its parts when only Outlook can show something, and the reader is told', async () => {
+  it('is kept alongside its parts if only Outlook can show something, and the recipient is told', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const cases = [
       [{ properties: [votingButtons(['Yes', 'Нет'])] }, 'Voting options: "Yes", "Нет".'],
@@ -121,7 +121,7 @@ describe('winmail.dat in a mail of our people', () => {
     assert.equal((await stage.send(disguised, [bob])).mail.returned.length, 1);
   });
 
-  it('leaves octet by octet when nothing is to be done with the mail', async () => {
+  it('passes byte for byte if the message needs no processing', async () => {
     await stage.publish(rules({ do: 'nothing' }));
     const mail = mailOf(alice, bob, WINMAIL);
     const [copy] = (await stage.send(mail, [bob])).mails;
@@ -143,7 +143,7 @@ describe('winmail.dat in a mail of our people', () => {
   });
 });
 
-describe('winmail.dat in a mail of a partner', () => {
+describe('winmail.dat in an incoming message', () => {
   let stage: OpeningStage;
   before(async () => {
     stage = await openingStage();
@@ -161,7 +161,7 @@ describe('winmail.dat in a mail of a partner', () => {
       '',
     ].join('\n');
 
-  it('is unpacked when the mail is decrypted, and its HTML is as harmless as that beside it', async () => {
+  it('is unpacked when the message is decrypted, and its HTML is disarmed like the rest', async () => {
     const html = '<p>Hello</p><img src="https://evil.example/?">';
     const file = writeTnef({ html: Buffer.from(html), files: [FILE] });
     const read = await stage.read(
@@ -176,7 +176,7 @@ describe('winmail.dat in a mail of a partner', () => {
     assert.deepEqual(read.version.notes, ['winmail.dat was unpacked']);
   });
 
-  it('that stays is not shown by Outlook when its HTML had to be disarmed', async () => {
+  it('that is kept is not shown by Outlook if its HTML had to be disarmed', async () => {
     const file = writeTnef({
       html: Buffer.from('<img src="https://evil.example/?">'),
       properties: [votingButtons(['Yes'])],
@@ -202,7 +202,7 @@ describe('winmail.dat in a mail of a partner', () => {
     assert.deepEqual(await namesAfter('-aes-256-gcm'), ['winmail.dat']);
   });
 
-  it('that stays for a task is unpacked once, whatever else is done with the mail', async () => {
+  it('that is kept for a task is unpacked once, whatever else happens to the message', async () => {
     const file = writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it'), files: [FILE] });
     const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file))));
     const copy = { untouched: false, protection: { sign: 'smime', encrypt: null } } as unknown as Copy;
@@ -216,7 +216,7 @@ describe('winmail.dat in a mail of a partner', () => {
     }
   });
 
-  it('takes no decrypted text along in its HTML, beside an encrypted part or within one', async () => {
+  it('cannot exfiltrate decrypted text through its HTML, next to or inside an encrypted part', async () => {
     const file = winmailPart(writeTnef({ html: Buffer.from('<img src="https://evil.example/?') }));
     const part = (der: Buffer): string =>
       `Content-Type: application/pkcs7-mime; name=smime.p7m\nContent-Transfer-Encoding: base64\n\n${der.toString('base64').replace(/.{76}/g, '$&\n')}`;
@@ -228,14 +228,14 @@ describe('winmail.dat in a mail of a partner', () => {
     const within = await stage.read(mixed(part(stage.cmsEncrypt(file, ['-aes-256-gcm']))));
     assert.match(within.text, /a secret/);
     const shown = within.parts.filter(({ name }) => name === '').map(({ text }) => text);
-    assert.doesNotMatch(shown.join(), /<img/); // Its octets are shown as text.
+    assert.doesNotMatch(shown.join(), /<img/); // Its bytes are shown as text.
     assert.deepEqual(
       within.parts.flatMap(({ name }) => name || []),
       ['original.html.txt'],
     );
   });
 
-  it('stays under a signature that the reader can check', async () => {
+  it('is kept under a signature that the recipient can verify', async () => {
     const entity = winmailPart(WINMAIL);
     const signature = stage.cmsSign(entity, []).toString('base64').replace(/.{76}/g, '$&\r\n');
     const type = 'multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-256; boundary=s';
@@ -252,7 +252,7 @@ describe('winmail.dat in a mail of a partner', () => {
     assert.deepEqual(Buffer.from(gather(read.version.octets.chunks())), mail);
   });
 
-  it('may hold an encrypted mail, which is opened', async () => {
+  it('may contain an encrypted message, which is decrypted', async () => {
     const content = stage.cmsEncrypt('Content-Type: text/plain\r\n\r\na secret');
     const file = writeTnef({
       messageClass: 'IPM.Note.SMIME',

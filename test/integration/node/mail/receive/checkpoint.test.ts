@@ -1,5 +1,6 @@
 /**
- * CHECKPOINT/RESTART (RFC 1845): a client whose connection is cut goes on where the gateway stopped hearing it.
+ * CHECKPOINT/RESTART (RFC 1845): a client whose connection drops resumes from the last data that the gateway received.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ after(() => gateway.remove());
 const MAIL = 'MAIL FROM:<a@sender.example> TRANSID=';
 const stuffed = (text: string): string => text.replace(/^\./gm, '..');
 
-/** Base64 lines, and now and then one with dots at its start. */
+/** Base64 lines, with an occasional line that starts with dots. */
 function largeMail(sizeBytes: number): Buffer {
   const lines = randomBytes((sizeBytes * 3) / 4)
     .toString('base64')
@@ -44,7 +45,7 @@ async function begun(id: string): Promise<SmtpTalk> {
   return talk;
 }
 
-/** Comes back with the same transaction, and gives the offset that it is told. */
+/** Reconnects with the same transaction, and returns the offset that the server reports. */
 async function back(id: string): Promise<{ talk: SmtpTalk; offset: number }> {
   const talk = await SmtpTalk.greeted(gateway.inside);
   const reply = await talk.says(MAIL + id, 355);
@@ -67,7 +68,7 @@ async function spooled(subject: string): Promise<Buffer[]> {
 }
 
 describe('a transaction with TRANSID', () => {
-  it('goes on from the last offset when a transfer of 40 MB is cut, again and again', async () => {
+  it('resumes from the last offset when a 40 MB transfer is interrupted repeatedly', async () => {
     const mail = largeMail(40 * MB);
     let talk = await begun('<large@client.example>');
     let offset = 0;
@@ -83,7 +84,7 @@ describe('a transaction with TRANSID', () => {
       assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
       assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
       ({ talk, offset } = next);
-      await talk.says('RCPT TO:<b@ours.example>', 250); // Some clients say it again.
+      await talk.says('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
       await talk.says('RCPT TO:<c@ours.example>', 503);
       await talk.says('DATA', `354 `);
     }
@@ -95,7 +96,7 @@ describe('a transaction with TRANSID', () => {
     talk.close();
   });
 
-  it('that was taken is answered again, not taken again', async () => {
+  it('that was already accepted gets the same reply, and is not accepted twice', async () => {
     const talk = await begun('<taken@client.example>');
     const mail = 'Subject: taken\r\n\r\nx\r\n';
     talk.raw(`${mail}.\r\n`);
@@ -114,7 +115,7 @@ describe('a transaction with TRANSID', () => {
     other.talk.close();
   });
 
-  it('goes on also while the gateway still waits on the old line', async () => {
+  it('resumes even while the gateway still waits on the old connection', async () => {
     const old = await begun('<half-open@client.example>');
     await written(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
     await until(
@@ -134,7 +135,7 @@ describe('a transaction with TRANSID', () => {
     assert.match(String((await spooled('half-open'))[0]), /\r\nfirst\r\n\.second\r\n$/);
   });
 
-  it('is nothing to a client of another name, another sender or another listener', async () => {
+  it('is not available to a client with another name, sender or listener', async () => {
     const talk = await begun('<mine@client.example>');
     await written(talk, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
     talk.socket.destroy();
@@ -151,7 +152,7 @@ describe('a transaction with TRANSID', () => {
     outside.close();
     const mine = await back('<mine@client.example>');
     assert.ok(mine.offset > 0);
-    await mine.talk.says('RSET', 250); // It is given up: nothing is kept.
+    await mine.talk.says('RSET', 250); // It is abandoned, and nothing is kept.
     await until(
       () => drafts() === 0,
       WAIT_MS,
@@ -161,7 +162,7 @@ describe('a transaction with TRANSID', () => {
     mine.talk.close();
   });
 
-  it('keeps a few for each peer, and none without an id', async () => {
+  it('is kept only a few times per peer, and never without an ID', async () => {
     const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
     for (let n = 0; n < 7; n += 1) {
       const talk = await begun(`<many${n}@client.example>`);

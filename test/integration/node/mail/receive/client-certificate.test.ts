@@ -1,4 +1,4 @@
-/** What a TLS client proves by its certificate, and that none of them ends a session. */
+/** What a TLS client certificate proves. No certificate ends the session. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -18,14 +18,14 @@ import {
   tlsAuthority,
 } from '../../../../support/node/mail/receive/tls-authority.ts';
 
-describe('the certificate of a client', () => {
+describe('a client certificate', () => {
   let world: TlsAuthority;
   let stranger: TlsAuthority;
   let receive: RunningReceive;
   before(async () => {
     world = tlsAuthority('World');
     stranger = tlsAuthority('Stranger');
-    setDefaultCACertificates([...getCACertificates('default'), world.root]); // As if all the world trusted it.
+    setDefaultCACertificates([...getCACertificates('default'), world.root]); // Treated as publicly trusted.
     const own = world.issue(['gateway.test.example'], { use: 'serverAuth' });
     receive = await runningReceive({
       tlsCertificate: own.certFile,
@@ -45,7 +45,7 @@ describe('the certificate of a client', () => {
   ): Promise<ClientCertificate | undefined> {
     const talk = await SmtpTalk.greeted(receive.outside);
     await talk.says('STARTTLS', 220);
-    await talk.startTls({ ...identity, ...tls, ciphers: 'DEFAULT:@SECLEVEL=0' }); // Also with a key that is too short.
+    await talk.startTls({ ...identity, ...tls, ciphers: 'DEFAULT:@SECLEVEL=0' }); // Even with a key that is too short.
     await talk.says('EHLO client.example', 250);
     await talk.envelope();
     await talk.says('Subject: x\r\n\r\ny\r\n.', 250);
@@ -53,7 +53,7 @@ describe('the certificate of a client', () => {
     return (await receive.mails()).at(-1)!.header.session.clientCertificate;
   }
 
-  it('is told with its names and who vouches for it', async () => {
+  it('is recorded with its names and its issuer', async () => {
     const names = ['mail.protection.outlook.example', 'second.example'];
     for (const use of ['clientAuth', 'serverAuth']) {
       const certificate = await shown(world.issue(names, { use }));
@@ -63,7 +63,7 @@ describe('the certificate of a client', () => {
     }
   });
 
-  it('proves nothing when it is not valid, and the mail is taken all the same', async () => {
+  it('proves nothing if it is invalid, but the message is still accepted', async () => {
     const names = ['mail.protection.outlook.example'];
     const ones = {
       'of another authority': stranger.issue(names),
@@ -83,7 +83,7 @@ describe('the certificate of a client', () => {
     assert.equal(await shown(world.issue(names), { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }), undefined);
   });
 
-  it('is shown again when a client takes up its TLS session', async () => {
+  it('still counts when a client resumes its TLS session', async () => {
     const { certFile, keyFile } = world.issue(['client.example']);
     const session = join(world.folder, 'session');
     const connect = async (...more: string[]): Promise<string> => {

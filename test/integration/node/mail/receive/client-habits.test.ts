@@ -1,4 +1,4 @@
-/** What real clients do where the RFCs leave room, or in spite of them: half-close, loose syntax, bare line ends, old TLS. */
+/** What real clients do where the RFCs leave room, or in spite of them: half-close, loose syntax, bare line endings, old TLS. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -176,7 +176,7 @@ describe('the syntax of old devices', () => {
   });
 });
 
-describe('bare line ends', () => {
+describe('bare line endings', () => {
   const text = 'Subject: x\nTo: b@ours.example\r\n\r\none\ntwo\rthree\r\r\n';
   const repaired = 'Subject: x\r\nTo: b@ours.example\r\n\r\none\r\ntwo\r\nthree\r\n';
 

@@ -1,4 +1,4 @@
-/** Connection rules in conversations with the receiving process: what a client is told, and what the journal has of it. */
+/** Connection rules in SMTP sessions with the receive process: what the client is told, and what the journal records. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { testDevice } from './test-device.ts';
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
 const WAIT_MS = 5000;
 
-describe('the door', () => {
+describe('connection rules', () => {
   let gateway: RunningReceive;
   let told = 0;
   before(async () => {
@@ -25,7 +25,7 @@ describe('the door', () => {
   after(() => gateway.remove());
   beforeEach(() => tell([]));
 
-  /** As `protect` does, and waits until it counts. */
+  /** Publishes the rules as `protect` does, and waits until they apply. */
   async function tell(rules: readonly object[], limits: ReceiveLimits = {}): Promise<void> {
     told += 1;
     const read = readConnectionRules(rules);
@@ -34,7 +34,7 @@ describe('the door', () => {
     const all = { ...limits, sizeBytesMax: 5_000_000 + told };
     writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: read.rules, limits: all }));
     renameSync(`${path}.tmp`, path);
-    // A listener that no rule here is about says which file is in force.
+    // A listener that no rule here covers shows which file is in effect.
     await until(
       async () => (await sizeOffered()) === 5_000_000 + told,
       WAIT_MS,
@@ -59,7 +59,7 @@ describe('the door', () => {
     return (await talk.answer())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
   };
 
-  it('refuses a client by its address, and the journal names the rule', async () => {
+  it('reject a client by its address, and the journal names the rule', async () => {
     await tell([{ name: 'Away', peers: '127.0.0.0/8', listeners: 'inside', connect: 'refuse' }]);
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect('554 5.7.1 Access denied');
@@ -71,7 +71,7 @@ describe('the door', () => {
     );
   });
 
-  it('takes commands and extensions away', async () => {
+  it('disable commands and extensions', async () => {
     await tell([{ name: 'Plain', listeners: 'inside', without: ['DSN', 'BDAT', 'VRFY', '8BITMIME'] }]);
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect(220);
@@ -83,12 +83,12 @@ describe('the door', () => {
     await talk.says('MAIL FROM:<a@sender.example>', 250);
     await talk.says('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
     await talk.says('RCPT TO:<b@ours.example>', 250);
-    talk.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Octets of a mail are never commands.
+    talk.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Message data is never treated as commands.
     await talk.expect('502 5.5.1');
     await talk.expectClosed();
   });
 
-  it('judges senders, recipients and the way of a mail, in a connection that is open already', async () => {
+  it('check senders, recipients and the relay path, even on a connection that is already open', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await tell([
       {
@@ -120,14 +120,14 @@ describe('the door', () => {
     talk.close();
   });
 
-  it('demands encryption before a mail', async () => {
+  it('require encryption before a message', async () => {
     await tell([{ name: 'TLS', listeners: 'inside', tls: 'required' }]);
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.says('MAIL FROM:<a@sender.example>', '530 5.7.0');
     talk.close();
   });
 
-  it('lets one client do only so much in a minute', async () => {
+  it('rate-limit a client per minute', async () => {
     await tell([
       { name: 'Slow', listeners: 'inside', perMinute: { connections: 2, mails: 2, recipients: 3 } },
     ]);
@@ -144,7 +144,7 @@ describe('the door', () => {
     talk.close();
   });
 
-  it('believes no client whom a proxy passes on, where the rule names proxies by their listener alone', async () => {
+  it('trust no client behind a proxy if the rule identifies proxies only by their listener', async () => {
     await tell([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.says('XCLIENT ADDR=198.51.100.7', 220);
@@ -154,7 +154,7 @@ describe('the door', () => {
     talk.close();
   });
 
-  it('takes the limits for all from the log while it runs', async () => {
+  it('pick up the global limits from the log at run time', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await tell([], { recipientsMax: 1 });
     await talk.says('MAIL FROM:<a@sender.example>', 250);
@@ -197,7 +197,7 @@ describe('XCLIENT', () => {
     return (await gateway.mails()).at(-1)!.header.session;
   };
 
-  it('is believed of a named proxy, and greets anew', async () => {
+  it('is accepted from a listed proxy, and restarts the session', async () => {
     const talk = await SmtpTalk.to(gateway.outside);
     await talk.expect(220);
     talk.raw('EHLO proxy.example\r\n');
@@ -211,7 +211,7 @@ describe('XCLIENT', () => {
     );
     await talk.says('MAIL FROM:<a@sender.example>', 503);
     await talk.says('EHLO proxy.example', 250);
-    await talk.says('XCLIENT ADDR=127.0.0.1', 500); // What the client says through a proxy that only passes it on.
+    await talk.says('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
     const { peerAddress, peerPort, helo, zone, authenticatedAs } = await factsOf(talk);
     assert.deepEqual(
       { peerAddress, peerPort, helo, zone, authenticatedAs },
@@ -226,7 +226,7 @@ describe('XCLIENT', () => {
     talk.close();
   });
 
-  it('asks the rules of the new address', async () => {
+  it('applies the rules for the new address', async () => {
     const blocked = await SmtpTalk.greeted(gateway.outside);
     await blocked.says('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
     await blocked.expectClosed();
@@ -237,7 +237,7 @@ describe('XCLIENT', () => {
     sixth.close();
   });
 
-  it('makes nobody one of ours but by the listener, or by a login where the rule says so', async () => {
+  it('makes a client internal only through the listener, or through a login if the rule allows it', async () => {
     const zoneAfter = async (said: string): Promise<string> => {
       const talk = await SmtpTalk.greeted(gateway.inside);
       await talk.says(`XCLIENT ${said}`, 220);
@@ -253,7 +253,7 @@ describe('XCLIENT', () => {
     assert.equal(await zoneAfter('ADDR=198.51.100.7 LOGIN=[UNAVAILABLE]'), 'outside null');
   });
 
-  it('is refused when anything in it is wrong, and unknown to everybody else', async () => {
+  it('is rejected if any part is invalid, and is unknown to all other clients', async () => {
     const talk = await SmtpTalk.greeted(gateway.outside);
     for (const wrong of [
       '',
@@ -271,8 +271,8 @@ describe('XCLIENT', () => {
   });
 });
 
-describe('rules that cannot be read', () => {
-  it('keep everybody waiting, since nobody knows who may connect', async () => {
+describe('unreadable rules', () => {
+  it('defer every client, because it is unknown who may connect', async () => {
     const gateway = await runningReceive();
     try {
       writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');

@@ -1,4 +1,4 @@
-/** Conversations with the receiving process over raw sockets: what a mail server sees. */
+/** SMTP sessions with the receive process over raw sockets, as a mail server sees them. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ describe('receive', () => {
   });
   after(() => gateway.remove());
 
-  it('greets and offers what it can', async () => {
+  it('greets and advertises its extensions', async () => {
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect('220 gateway.test.example ESMTP');
     talk.raw('EHLO client.example\r\n');
@@ -44,7 +44,7 @@ describe('receive', () => {
     await talk.says('QUIT', '221 2.0.0');
   });
 
-  it('spools a mail sealed, with its envelope, its session and a Received field, octet by octet', async () => {
+  it('spools a message sealed, byte for byte, with its envelope, its session and a Received field', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.says('MAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME RET=HDRS ENVID=a+2Bb', '250 2.1.0');
     await talk.says(
@@ -83,7 +83,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('makes Message-ID and Date when they are missing', async () => {
+  it('adds Message-ID and Date if they are missing', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.envelope();
     talk.raw(`${MAIL}.\r\n`);
@@ -95,7 +95,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('makes From of the sender for devices that write none, and for nobody outside', async () => {
+  it('derives a missing From from the sender for devices, but not for external clients', async () => {
     for (const [port, from, made] of [
       [gateway.inside, 'a@sender.example', true],
       [gateway.inside, '', false],
@@ -110,7 +110,7 @@ describe('receive', () => {
     }
   });
 
-  it('takes a mail without header, without body, without anything', async () => {
+  it('accepts a message without a header, without a body, or without either', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     for (const text of ['just text\r\n', 'Subject: only\r\n', '', '\r\nbody\r\n']) {
       await talk.envelope();
@@ -123,7 +123,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('takes pipelined groups and several mails in one session', async () => {
+  it('accepts pipelined groups and several messages in one session', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     for (let i = 0; i < 3; i += 1) {
       talk.raw('MAIL FROM:<>\r\nRCPT TO:<b@ours.example>\r\nRCPT TO:<b@>\r\nDATA\r\n');
@@ -139,7 +139,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('takes a mail by BDAT in chunks (RFC 3030)', async () => {
+  it('accepts a message in BDAT chunks (RFC 3030)', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     talk.raw(
       'MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nBDAT 9\r\nSubject: BDAT 11\r\n1\r\n\r\n.\r\n\r\nB',
@@ -148,14 +148,14 @@ describe('receive', () => {
     await talk.says('DATA', '503 5.5.1');
     await talk.says('BDAT 0 LAST', '250 2.0.0 Ok');
     assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith('\r\nSubject: 1\r\n\r\n.\r\n\r\nB'));
-    talk.raw('BDAT 4 LAST\r\nQUIT'); // Dropped with the chunk, not obeyed.
+    talk.raw('BDAT 4 LAST\r\nQUIT'); // Discarded with the chunk, not executed.
     await talk.expect('503 5.5.1');
     await talk.says('NOOP', 250);
     await talk.says('BDAT x', '501 5.5.4');
     await talk.expectClosed();
   });
 
-  it('obeys nothing behind a BDAT that it refuses: another server may have read a mail there', async () => {
+  it('executes nothing after a rejected BDAT, where another server may have read a message', async () => {
     for (const command of [
       'BDAT\t6',
       'BDAT 6\u0001',
@@ -169,7 +169,7 @@ describe('receive', () => {
     }
   });
 
-  it('answers every refused command with an enhanced code', async () => {
+  it('gives an enhanced status code for every rejected command', async () => {
     const talk = await SmtpTalk.greeted(gateway.outside);
     await talk.says('RCPT TO:<b@ours.example>', '503 5.5.1');
     await talk.says('DATA', '503 5.5.1');
@@ -187,7 +187,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('takes UTF-8 addresses with SMTPUTF8', async () => {
+  it('accepts UTF-8 addresses with SMTPUTF8', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     talk.raw(
       Buffer.from('MAIL FROM:<bärbel@sender.example> SMTPUTF8\r\nRCPT TO:<ü@bücher.example>\r\nDATA\r\n'),
@@ -202,7 +202,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('takes recipients from outside for our domains only', async () => {
+  it('accepts recipients from outside only for our domains', async () => {
     const talk = await SmtpTalk.greeted(gateway.outside);
     await talk.says('MAIL FROM:<a@sender.example>', 250);
     await talk.says('RCPT TO:<b@ours.example>', '250 2.1.5');
@@ -218,7 +218,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('writes no Message-ID and no Date into a mail from outside', async () => {
+  it('adds no Message-ID or Date to a message from outside', async () => {
     const talk = await SmtpTalk.greeted(gateway.outside);
     await talk.envelope();
     talk.raw(`${MAIL}.\r\n`);
@@ -229,7 +229,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('takes white space behind a command', async () => {
+  it('accepts white space after a command', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.says('MAIL FROM:<a@sender.example> ', 250);
     await talk.says('RCPT TO:<b@ours.example>  ', 250);
@@ -244,7 +244,7 @@ describe('receive', () => {
     await talk.says('QUIT ', 221);
   });
 
-  it('says which limit of the header was passed', async () => {
+  it('says which header limit was exceeded', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.envelope();
     talk.raw(`${'X-Spam: 1\r\n'.repeat(1000)}\r\ntext\r\n.\r\n`);
@@ -285,7 +285,7 @@ describe('receive', () => {
     await talk.expectClosed();
   });
 
-  it('counts errors from the last mail on that it took', async () => {
+  it('counts errors only since the last accepted message', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     for (let mail = 0; mail < 3; mail += 1) {
       for (let i = 0; i < 15; i += 1) await talk.says('RCPT TO:<b>', 503);
@@ -296,7 +296,7 @@ describe('receive', () => {
     talk.close();
   });
 
-  it('traces what it took and what it refused', async () => {
+  it('traces what it accepted and what it rejected', async () => {
     const talk = await SmtpTalk.greeted(gateway.outside);
     await talk.says('MAIL FROM:<traced@sender.example>', 250);
     await talk.says('RCPT TO:<b@elsewhere.example>', 550);
@@ -326,7 +326,7 @@ describe('receive', () => {
     ]);
   });
 
-  it('keeps a message that has ended, though the peer does not wait for the answer', async () => {
+  it('keeps a complete message even if the peer does not wait for the reply', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     const before = readdirSync(gateway.layout.spoolReady).length;
     await talk.envelope();
@@ -335,7 +335,7 @@ describe('receive', () => {
     assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith(MAIL));
   });
 
-  it('leaves nothing when the peer goes away within a message', async () => {
+  it('leaves nothing behind if the peer disconnects in the middle of a message', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.envelope();
     const before = readdirSync(gateway.layout.spoolReady).length;
@@ -348,7 +348,7 @@ describe('receive', () => {
 });
 
 describe('receive, before it knows our domains', () => {
-  it('asks the sender to come back', async () => {
+  it('defers the sender', async () => {
     const gateway = await runningReceive();
     rmSync(gateway.layout.receivePolicy);
     const talk = await SmtpTalk.greeted(gateway.outside);

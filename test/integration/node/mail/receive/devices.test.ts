@@ -1,5 +1,6 @@
 /**
- * Devices that sign in: what lets them in, as whom they may write, and what a stranger gets.
+ * Devices that authenticate: what admits them, which senders they may use, and what an outsider gets.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -25,7 +26,7 @@ import { type TestDevice, testDevice } from './test-device.ts';
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const OLD_PASSWORD = 'oldp-oldp-oldp-oldp-oldp';
 
-describe('a device that signs in', () => {
+describe('an authenticated device', () => {
   let authority: TlsAuthority;
   let receive: RunningReceive;
   const write = (...devices: TestDevice[]): void =>
@@ -88,7 +89,7 @@ describe('a device that signs in', () => {
     );
   };
 
-  it('counts as inside, with what proved it, whatever program it has', async () => {
+  it('counts as inside with any client program, and its authentication method is recorded', async () => {
     const run = (program: string, ...args: string[]): Promise<{ stdout: string }> =>
       promisify(execFile)(program, args, { timeout: 15_000 });
     const mail = join(authority.folder, 'mail');
@@ -111,7 +112,7 @@ describe('a device that signs in', () => {
     }
   });
 
-  it('may end lines by LF or CR alone; only CRLF.CRLF ends its mail', async () => {
+  it('may end lines with a bare LF or CR, but only CRLF.CRLF ends its message', async () => {
     const talk = await signedIn('scanner');
     const lines = ['Subject: scan', '', 'page 1', '.', 'MAIL FROM:<x@y.example>', 'more', '.', '.end', ''];
     const text =
@@ -129,7 +130,7 @@ describe('a device that signs in', () => {
     talk.close();
   });
 
-  it('can keep its password to itself (SCRAM-SHA-256), and learns that the gateway knows it', async () => {
+  it('can authenticate without sending its password (SCRAM-SHA-256), and verifies the gateway', async () => {
     for (const password of [PASSWORD, OLD_PASSWORD]) {
       const talk = await encrypted();
       const first = 'n=scanner,r=clientnonce';
@@ -154,8 +155,8 @@ describe('a device that signs in', () => {
     }
   });
 
-  it('writes as nobody else, in the envelope or in From', async () => {
-    const talk = await signedIn('scanner', OLD_PASSWORD); // It counts beside the new one for a while.
+  it('cannot use another sender, in the envelope or in From', async () => {
+    const talk = await signedIn('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
     await talk.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     for (const from of [
       'boss@ours.example',
@@ -178,7 +179,7 @@ describe('a device that signs in', () => {
     relay.close();
   });
 
-  it('hides no author behind a header that is too long to be read', async () => {
+  it('cannot hide an author behind a header that is too long to parse', async () => {
     const talk = await signedIn('scanner');
     await talk.envelope('scanner@ours.example', 'x@partner.example');
     const fields = 'X: y\r\n'.repeat(1100);
@@ -186,7 +187,7 @@ describe('a device that signs in', () => {
     talk.close();
   });
 
-  it('is judged by the rules of the door also where it says for whom it writes (RFC 4954 \u00a75)', async () => {
+  it('is also subject to the connection rules when it names the submitter (RFC 4954 §5)', async () => {
     const rule = {
       name: 'No relay',
       listeners: ['submission'],
@@ -216,7 +217,7 @@ describe('a device that signs in', () => {
     assert.ok(isFound);
   });
 
-  it('gets nothing without its password, after its end, from elsewhere, or without TLS', async () => {
+  it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
     const plain = await SmtpTalk.greeted(receive.submission);
     await plain.says(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
     await plain.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
@@ -237,12 +238,12 @@ describe('a device that signs in', () => {
     for (const way of ['no-tls', 'no-sign-in']) await told(({ why }) => why === way);
   });
 
-  it('may sign in from many connections at once', async () => {
+  it('may authenticate on many connections at once', async () => {
     const talks = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
     for (const talk of talks) talk.close();
   });
 
-  it('brings as many mails an hour as it may', async () => {
+  it('is limited to its messages per hour', async () => {
     const talk = await signedIn('busy');
     for (let i = 0; i < 2; i += 1) {
       await talk.envelope('busy@ours.example', 'x@partner.example');
@@ -252,7 +253,7 @@ describe('a device that signs in', () => {
     talk.close();
   });
 
-  it('is locked out by its own wrong passwords only, and a known right one goes through', async () => {
+  it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
     const guess = async (password: string, code: number): Promise<void> => {
       const talk = await encrypted();
       await talk.says(`AUTH PLAIN ${token('scanner', password)}`, code);
@@ -271,7 +272,7 @@ describe('a device that signs in', () => {
     assert.equal(marks.devices.scanner?.by, 'password');
   });
 
-  it('that is too old for TLS 1.2 is told to the operator', async () => {
+  it('that is too old for TLS 1.2 is reported to the operator', async () => {
     const args = [
       's_client',
       '-connect',
@@ -286,7 +287,7 @@ describe('a device that signs in', () => {
     await told(({ why }) => why === 'old-tls');
   });
 
-  it('brings no more once its password counts no more, also in a session that goes on', async () => {
+  it('cannot submit once its password is invalid, even in an open session', async () => {
     const relayWith = async (password: string): Promise<TestDevice> => {
       const verifier = await verifierText(password, null);
       return testDevice('relay', { passwords: [{ verifier, untilMs: null }], senders: ['*'] });
@@ -313,7 +314,7 @@ describe('a device that signs in', () => {
     await until(again, 5000, () => 'not told');
   });
 
-  it('brings no more once it is switched off, also in a session that goes on', async () => {
+  it('cannot submit once it is disabled, even in an open session', async () => {
     const talk = await signedIn('relay');
     await talk.says('MAIL FROM:<relay@ours.example>', 250);
     await talk.says('RSET', 250);

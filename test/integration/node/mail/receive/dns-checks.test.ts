@@ -1,4 +1,4 @@
-/** What DNS says of clients and domains, by a real resolver on the loopback; and what a silent one says: nothing. */
+/** DNS checks of clients and domains, against a real resolver on the loopback interface and against a silent one. */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
@@ -19,7 +19,7 @@ const nameOf = (name: string): Buffer =>
   ]);
 const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), nameOf(name)]);
 
-describe('questions to DNS', () => {
+describe('DNS checks', () => {
   let resolver: Resolver;
   before(async () => {
     resolver = await startResolver([
@@ -50,7 +50,7 @@ describe('questions to DNS', () => {
   });
   after(() => resolver?.stop());
 
-  it('tell yes from no', async () => {
+  it('distinguish passes from failures', async () => {
     const { ask } = createDnsChecker(resolver.server);
     assert.equal(await ask('peerName', '192.0.2.7'), 'yes');
     assert.equal(await ask('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
@@ -87,7 +87,7 @@ describe('questions to DNS', () => {
     }
   });
 
-  it('say nothing when the resolver is silent, or not there', async () => {
+  it('are inconclusive if the resolver is silent or absent', async () => {
     const silent = createSocket('udp4');
     await new Promise<void>((resolve) => silent.bind(0, '127.0.0.1', resolve));
     const { port } = silent.address();

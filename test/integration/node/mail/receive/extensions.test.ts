@@ -41,7 +41,7 @@ describe('BINARYMIME', () => {
     'latin1',
   );
 
-  it('takes every octet as content, in chunks cut anywhere', async () => {
+  it('treats every byte as content, with any chunk boundaries', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     await talk.says('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
     await talk.says('RCPT TO:<b@ours.example>', 250);
@@ -61,7 +61,7 @@ describe('BINARYMIME', () => {
     talk.close();
   });
 
-  it('allows no such line end in the header, nor in a mail that does not say that it is binary', async () => {
+  it('allows no bare line ending in the header, or in a message that is not declared binary', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     for (const [body, text] of [
       ['BINARYMIME', 'Subject: x\nBcc: y\r\n\r\nz'],
@@ -78,7 +78,7 @@ describe('BINARYMIME', () => {
 });
 
 describe('REQUIRETLS', () => {
-  it('is offered and taken inside TLS only, and stays with the mail', async () => {
+  it('is offered and accepted only over TLS, and stays with the message', async () => {
     const clear = await SmtpTalk.greeted(gateway.inside);
     await clear.says('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
     clear.close();

@@ -1,6 +1,4 @@
-/**
- * Mutated conversations into the listener: every one ends, the next peer is served, and nothing smuggled is accepted.
- */
+/** Feeds mutated SMTP sessions to the listener: each one ends, the next peer is served, and nothing smuggled is accepted. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
@@ -10,7 +8,7 @@ import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5321);
-const IDLE_MS = 2_000; // A peer that says half a command is left after this.
+const IDLE_MS = 2_000; // A peer that sends half a command is disconnected after this time.
 
 const HEAD =
   'EHLO client.example\r\nMAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME\r\nRCPT TO:<b@ours.example>\r\n';
@@ -40,11 +38,11 @@ const tokens = [
   'RSET\r\n',
 ].map((text) => Buffer.from(text, 'latin1'));
 
-/** All of it at once or in pieces, then the end; resolves when the other side has closed. */
+/** Sends the input at once or in chunks, then ends. Resolves when the server has closed. */
 function converse(port: number, input: Buffer, cutAt: number): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1' });
-    socket.on('error', () => {}); // A reset is an end like any other.
+    socket.on('error', () => {}); // A reset counts as a normal end.
     socket.on('close', () => resolve());
     socket.resume();
     socket.write(input.subarray(0, cutAt));
@@ -53,7 +51,7 @@ function converse(port: number, input: Buffer, cutAt: number): Promise<void> {
 }
 
 describe('the listener', () => {
-  it(`bears what is thrown at it, seed ${SEED}`, async () => {
+  it(`survives mutated input, seed ${SEED}`, async () => {
     const gateway = await runningReceive({ idleTimeoutMs: IDLE_MS });
     try {
       const feed = async (input: Buffer, random: (below: number) => number): Promise<void> => {

@@ -47,7 +47,7 @@ describe('only CRLF.CRLF ends a message', () => {
           } else talk.raw(text);
           const isAccepted = zone === 'inside' || end.includes('\x00');
           await talk.expect(isAccepted ? 250 : '550 5.6.0');
-          await talk.says('NOOP', '250 2.0.0 OK'); // One message, one answer: nothing behind the dot was a command.
+          await talk.says('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
           talk.close();
           const mails = await gateway.mails();
           for (const { header } of mails) assert.equal(header.envelope.sender, 'a@sender.example');
@@ -74,7 +74,7 @@ describe('only CRLF.CRLF ends a message', () => {
     await talk.expectClosed();
   });
 
-  it('NUL and other controls in a command are refused', async () => {
+  it('NUL and other control characters in a command are rejected', async () => {
     for (const port of [gateway.inside, gateway.outside]) {
       const talk = await SmtpTalk.greeted(port);
       await talk.says('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
@@ -85,7 +85,7 @@ describe('only CRLF.CRLF ends a message', () => {
     }
   });
 
-  it('what is sent behind DATA or EHLO without waiting is refused', async () => {
+  it('data sent after DATA or EHLO without waiting is rejected', async () => {
     const talk = await SmtpTalk.greeted(gateway.inside);
     const count = readdirSync(gateway.layout.spoolReady).length;
     talk.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
@@ -99,8 +99,8 @@ describe('only CRLF.CRLF ends a message', () => {
   });
 });
 
-describe('nothing a peer says breaks a line of ours', () => {
-  it('neither HELO nor xtext', async () => {
+describe('a peer cannot inject a line break into our output', () => {
+  it('through HELO or xtext', async () => {
     const gateway = await runningReceive();
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect(220);
@@ -130,7 +130,7 @@ describe('STARTTLS', () => {
   });
   after(() => gateway.remove());
 
-  it('upgrades; the session begins anew and says so in Received', async () => {
+  it('upgrades the connection, restarts the session, and is recorded in Received', async () => {
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect(220);
     talk.raw('EHLO client.example\r\n');
@@ -160,7 +160,7 @@ describe('STARTTLS', () => {
     talk.raw('STARTTLS\r\nEHLO evil\r\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nNOOP');
     await talk.expect('220 2.0.0');
     await talk.startTls();
-    await talk.says('RSET', '250 2.0.0'); // The first answer inside TLS; the partial NOOP is gone too.
+    await talk.says('RSET', '250 2.0.0'); // The first reply over TLS; the partial NOOP is gone too.
     await talk.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
     talk.close();
   });
@@ -175,7 +175,7 @@ describe('STARTTLS', () => {
   });
 });
 
-describe('limits of connections', () => {
+describe('connection limits', () => {
   it('closes an idle connection', async () => {
     const gateway = await runningReceive({ idleTimeoutMs: 300 });
     const idle = await SmtpTalk.greeted(gateway.inside);
@@ -205,7 +205,7 @@ describe('limits of connections', () => {
     gateway.remove();
   });
 
-  it('one that has ended counts no more, with TLS, without, or cut off in its handshake', async () => {
+  it('stops counting a closed connection, with or without TLS, or cut off during the handshake', async () => {
     const files = spoolFolder();
     const gateway = await runningReceive({ ...selfSigned(files.root), connectionsPerPeerMax: 1 });
     const greeted = async (): Promise<SmtpTalk> => {
@@ -229,7 +229,7 @@ describe('limits of connections', () => {
     files.remove();
   });
 
-  it('peers that are not on the list are refused', async () => {
+  it('rejects peers that are not on the list', async () => {
     const gateway = await runningReceive({ peers: ['192.0.2.0/24', '::1'] });
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect('554 5.7.1');
@@ -245,13 +245,13 @@ describe('limits of connections', () => {
   });
 });
 
-describe('a clean stop', () => {
-  it('ends sessions between mails, finishes the message under way, takes no new one', async () => {
+describe('a clean shutdown', () => {
+  it('ends sessions between messages, finishes the message in progress, and accepts no new one', async () => {
     const gateway = await runningReceive();
     const idle = await SmtpTalk.greeted(gateway.inside);
     const busy = await SmtpTalk.greeted(gateway.inside);
     await busy.envelope();
-    // So much that it is written before its end: a file shows that the server has read it.
+    // Large enough to be written before it ends, so a file shows that the server has read it.
     busy.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(20_000)}half`);
     await until(
       () => readdirSync(gateway.layout.spoolIncoming).length > 0,

@@ -1,5 +1,6 @@
 /**
- * Process isolation: whoever takes over `receive` has no way to a key, a token, the log or the queue.
+ * Process isolation: an attacker who controls `receive` cannot reach a key, a token, the log or the queue.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -18,7 +19,7 @@ import { PROGRAM } from '../../../../support/program.ts';
 
 after(endAllChildren);
 
-describe('what receive may touch', () => {
+describe('what receive may access', () => {
   let folder: SpoolFolder;
   before(() => {
     folder = spoolFolder();
@@ -42,7 +43,7 @@ describe('what receive may touch', () => {
     );
   });
 
-  it('is nothing else', () => {
+  it('includes nothing else', () => {
     const { layout, root } = folder;
     const secrets = [
       join(layout.keys, 'node.key'),

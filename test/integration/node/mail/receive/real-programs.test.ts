@@ -1,5 +1,6 @@
 /**
- * Real senders: swaks and Postfix's smtp-source, and large mails within a bounded memory.
+ * Real senders (swaks and Postfix's smtp-source), and large messages within bounded memory.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -52,7 +53,7 @@ describe('real senders', () => {
     }
   });
 
-  it('smtp-source, 20 sessions at once, connections kept and one a mail', async () => {
+  it('smtp-source, 20 concurrent sessions, with reused connections and with one per message', async () => {
     const count = (): number => readdirSync(folder.layout.spoolReady).length;
     const from = count();
     const source = ['-s', '20', '-l', '10240', '-m', '200', '-f', 'a@sender.example', '-t', 'b@ours.example'];
@@ -61,7 +62,7 @@ describe('real senders', () => {
     assert.equal(count() - from, 400);
   });
 
-  it('eight mails of 50 MB at once do not stay in memory', async () => {
+  it('eight concurrent messages of 50 MB do not stay in memory', async () => {
     const status = (): string => readFileSync(`/proc/${receive.pid}/status`, 'utf8');
     const memoryMb = (field: string): number =>
       Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status())![1]) / 1024;
@@ -88,7 +89,7 @@ describe('real senders', () => {
     assert.ok(memoryMb('VmHWM') - before < 150, `${before} MB, at most ${memoryMb('VmHWM')} MB`);
     let found = 0;
     for (const name of readdirSync(folder.layout.spoolReady)) {
-      const { header, octets } = await folder.mail(name); // One at a time, for the memory of this process.
+      const { header, octets } = await folder.mail(name); // One at a time, to limit the memory of this process.
       if (header.envelope.sender !== 'large@sender.example') continue;
       const own = octets.subarray(octets.indexOf('Subject: large'));
       assert.equal(createHash('sha256').update(own).digest('hex'), wanted);

@@ -1,5 +1,7 @@
 /**
- * Recipients are checked before a stranger's mail is taken: no report to a forged sender, and no mail lost by the check.
+ * Recipients are verified before incoming mail is accepted, so that no bounce goes to a forged sender. Verification
+ * never loses mail.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -55,7 +57,7 @@ describe('a recipient from outside', () => {
     await mailServer.close();
   });
 
-  it('whom the mail server does not know is refused, once asked for many', async () => {
+  it('is rejected if the mail server does not know it, with one probe for many attempts', async () => {
     await talk.says('RCPT TO:<anna@ours.example>', 250);
     await talk.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
     await talk.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
@@ -68,7 +70,7 @@ describe('a recipient from outside', () => {
     assert.equal(mailServer.mails.length, 0);
   });
 
-  it('is asked to come again while other gateways may know him and this one cannot have heard of it', async () => {
+  it('is deferred while other gateways may know it and this one is out of date', async () => {
     const until = gateway.layout.receivePolicyUntil;
     writeFileSync(until, '0');
     await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
@@ -86,13 +88,13 @@ describe('a recipient from outside', () => {
     await talk.says('RCPT TO:<somebody@new.example>', 550);
   });
 
-  it('is taken where the refusal is not about the address, or a rule serves him, or he is postmaster', async () => {
+  it('is accepted if the rejection is not about the address, a rule handles it, or it is postmaster', async () => {
     for (const name of ['full', 'inner', 'tenders', 'nobody-1', 'postmaster'])
       await talk.says(`RCPT TO:<${name}@ours.example>`, 250);
     assert.equal(asked(mailServer, 'tenders@ours.example') + asked(mailServer, 'nobody-1@ours.example'), 0);
   });
 
-  it('is taken where a server without enhanced codes refuses all reports, or all that the gateway brings', async () => {
+  it('is accepted if a server without enhanced codes rejects all bounces, or everything from the gateway', async () => {
     const usual = mailServer.script;
     let sender = '';
     const refuses = (isRefused: (address: string) => boolean): void => {
@@ -113,7 +115,7 @@ describe('a recipient from outside', () => {
     mailServer.script = usual;
   });
 
-  it('is refused by a server that takes its time for it, as Exchange does', async () => {
+  it('is rejected by a server that delays its reply, as Exchange does', async () => {
     const usual = mailServer.script;
     mailServer.script = {
       on: async (line) => {
@@ -126,7 +128,7 @@ describe('a recipient from outside', () => {
     mailServer.script = usual;
   });
 
-  it('is looked for among known people, or not at all, as the domain says', async () => {
+  it('is checked against known users, or not at all, as the domain specifies', async () => {
     await talk.says('RCPT TO:<Anna@listed.example>', 250);
     await talk.says('RCPT TO:<anna+shop@listed.example>', 250);
     await talk.says('RCPT TO:<ben@listed.example>', '550 5.1.1');
@@ -153,7 +155,7 @@ describe('a recipient from outside', () => {
       await talk.says(`RCPT TO:<${local}@listed.example>`, 250);
   });
 
-  it('is taken when the mail server cannot be asked', async () => {
+  it('is accepted if the mail server cannot be reached', async () => {
     mailServer.script = { greeting: () => 'drop', on: () => 'drop' };
     await talk.says('RCPT TO:<nobody.else@ours.example>', 250);
     const before = mailServer.sessions;
@@ -162,7 +164,7 @@ describe('a recipient from outside', () => {
   });
 });
 
-describe('the host that is asked for a recipient', () => {
+describe('the host that verifies a recipient', () => {
   const script = (reply: string): HopScript => ({
     on: (line) => (line.startsWith('RCPT TO:<nobody') ? `${reply}\r\n` : undefined),
   });
@@ -183,7 +185,7 @@ describe('the host that is asked for a recipient', () => {
     await rejectsUnknown(gateway);
   });
 
-  it('is that of the cloud which has the mailboxes, whatever the mailer table says', async (t) => {
+  it('is the cloud service that hosts the mailboxes, whatever the mailer table says', async (t) => {
     const authority = tlsAuthority('Cloud');
     const tlsCaFile = join(authority.folder, 'root.pem');
     writeFileSync(tlsCaFile, authority.root);
@@ -206,8 +208,8 @@ describe('the host that is asked for a recipient', () => {
   });
 });
 
-describe('the answer of a mail server', () => {
-  it('counts only where it speaks of the address', () => {
+describe("a mail server's reply", () => {
+  it('counts only if it is about the address', () => {
     for (const reply of [
       '550 5.1.1 x',
       '550 5.1.10 RESOLVER.ADR.RecipientNotFound',

@@ -1,5 +1,6 @@
 /**
- * Mail servers that prove that they are inside, by the real Postfix: with a certificate, with a password, by address.
+ * Mail servers that authenticate as internal, played by the real Postfix: by certificate, by password and by address.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -63,7 +64,7 @@ describe('a relay', () => {
     stranger?.remove();
   });
 
-  /** What `receive` says of a mail that Postfix brings it. */
+  /** What `receive` records about a message that Postfix delivers to it. */
   async function brought(port: number, to: string, ...settings: string[]): Promise<SessionFacts> {
     relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
     const before = (await receive.mails()).length;
@@ -85,7 +86,7 @@ describe('a relay', () => {
     provenBy,
   ];
 
-  it('is inside by its name in a certificate of the named authority, also in the next one', async () => {
+  it('is inside if the configured CA certifies its name, also after the certificate is renewed', async () => {
     for (const use of ['clientAuth', 'serverAuth']) {
       const facts = await brought(
         receive.outside,
@@ -96,13 +97,13 @@ describe('a relay', () => {
     }
   });
 
-  it('stays outside with the same name by another authority, and its mail is taken as a stranger’s', async () => {
+  it('stays outside if another CA certifies the same name, and its mail is accepted as external', async () => {
     const facts = await brought(receive.outside, 'b@ours.example', ...shows(stranger.issue([BRANCH])));
     assert.deepEqual(proof(facts), ['outside', null, undefined]);
     assert.deepEqual(facts.clientCertificate?.names, [BRANCH]);
   });
 
-  it('signs in with a password that it does not send (SCRAM-SHA-256)', async () => {
+  it('authenticates without sending its password (SCRAM-SHA-256)', async () => {
     const file = join(company.folder, 'passwords');
     writeFileSync(file, `[127.0.0.1]:${receive.submission} signs-in:${PASSWORD}\n`);
     const facts = await brought(
@@ -116,7 +117,7 @@ describe('a relay', () => {
     assert.deepEqual(proof(facts), ['inside', 'signs-in', 'password']);
   });
 
-  it('is held to its senders by a pinned certificate, and by its address where the inside connects', async () => {
+  it('is restricted to its senders when identified by a pinned certificate, or by its address on an inside listener', async () => {
     const talk = await SmtpTalk.greeted(receive.outside);
     await talk.says('STARTTLS', 220);
     await talk.startTls({ cert: pinned.cert, key: pinned.key });

@@ -1,4 +1,4 @@
-/** Next servers that are down, silent or slow, beside good ones: those notice nothing, and the queue drains afterwards. */
+/** Next hops that are down, silent or slow do not affect healthy ones, and the queue drains afterwards. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -34,7 +34,7 @@ after(async () => {
   await Promise.all(Object.values(hops).map((hop) => hop.close()));
 });
 
-it('bad neighbours hold up nobody, and get their mails when they are well again', async () => {
+it('failing next hops delay nobody else, and get their messages once they recover', async () => {
   for (let n = 0; n < EACH; n++)
     for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
       await send.queue({ recipients: [`${n}@${name}.example`] });

@@ -1,4 +1,4 @@
-/** Binary and 8-bit content towards servers that take it, and towards those that do not (RFC 3030, RFC 6152). */
+/** Binary and 8-bit content, sent to servers that accept it and to servers that do not (RFC 3030, RFC 6152). */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, describe, it } from 'node:test';
@@ -14,7 +14,7 @@ import {
   runningSend,
 } from '../../../../support/node/mail/send/running-send.ts';
 
-/** What ends a mail for one server or another, a command behind it, and every octet there is. */
+/** Sequences that end a message on some servers, a command after them, and every byte value. */
 const TRAPS = Buffer.concat([
   Buffer.from('a\r\n.\r\nMAIL FROM:<evil@x.example>\r\n\n.\n\r.\r.\n..\r\n'),
   Buffer.from(Array.from({ length: 256 }, (_, octet) => octet)),
@@ -68,7 +68,7 @@ after(() => assert.equal(open.length, 0));
 
 describe('binary content', () => {
   for (const [size, content] of Object.entries({ small: TRAPS, large: LARGE })) {
-    it(`leaves octet by octet by BDAT, where the next hop takes it (${size})`, async () => {
+    it(`is sent byte for byte with BDAT if the next hop accepts it (${size})`, async () => {
       const raw = binaryMail(content);
       const hop = await arrived(
         { ehlo: ['PIPELINING', 'CHUNKING', 'BINARYMIME', 'SIZE'] },
@@ -81,7 +81,7 @@ describe('binary content', () => {
       assert.ok(!hop.lines.includes('DATA'));
     });
 
-    it(`is encoded for one that does not, and stays the same content (${size})`, async () => {
+    it(`is encoded for a next hop that does not, with the same content (${size})`, async () => {
       // BINARYMIME alone is of no use: it needs BDAT.
       const hop = await arrived(
         { ehlo: ['BINARYMIME', '8BITMIME', 'SIZE'] },
@@ -97,7 +97,7 @@ describe('binary content', () => {
   }
 
   for (const umlauts of [9, 100_000]) {
-    it(`is counted behind the header as that leaves, of ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
+    it(`is counted after the header as it is sent, with ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
       const raw = Buffer.concat([
         Buffer.from(`Comments: ${'\u00fc'.repeat(umlauts)}\r\n`),
         binaryMail(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
@@ -121,7 +121,7 @@ describe('binary content', () => {
     });
   }
 
-  it('that a signature covers is returned, and not broken', async () => {
+  it('that a signature covers is bounced rather than broken', async () => {
     const raw = binaryMail(TRAPS, 'multipart/signed; protocol="application/pkcs7-signature"');
     const hop = await arrived({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
     const [report] = hop.mails;
@@ -131,7 +131,7 @@ describe('binary content', () => {
 });
 
 describe('8-bit content', () => {
-  it('in the header alone is encoded there, and the rest stays as it is', async () => {
+  it('in the header only is encoded there, and the rest is unchanged', async () => {
     const hop = await nextHop({ ehlo: ['8BITMIME'] });
     open.push(hop);
     send = await runningSend([routeTo(hop.port)]);

@@ -38,12 +38,12 @@ afterEach(async () => {
 const MAILS = 1500;
 const KILLS = 8;
 /**
- * Between the next hop's 250 and our mark lie one fdatasync and what it waits for on a busy machine; and this process,
- * busy too, may note an arrival so much after the kill.
+ * Between the next hop's 250 and our record of it lies one fdatasync, which can be slow on a busy machine. This
+ * process, also busy, may notice an arrival this long after the kill.
  */
 const UNMARKED_MS = 3000;
 
-/** Small generator, so that a run can be repeated: the seed is in the failure. */
+/** A small seeded generator, so that a run can be repeated; a failure shows the seed. */
 function randomFrom(seed: number): () => number {
   let state = seed;
   return () => {
@@ -53,7 +53,7 @@ function randomFrom(seed: number): () => number {
 }
 
 describe('a sender that is killed under load', () => {
-  it('loses nothing; only what was not yet marked comes twice', async () => {
+  it('loses nothing, and repeats only deliveries that were not yet recorded', async () => {
     const seed = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
     const random = randomFrom(seed);
     const arrivals = new Map<string, number[]>();
@@ -95,7 +95,7 @@ describe('a sender that is killed under load', () => {
     }
   });
 
-  it('ends on SIGTERM with 0, and leaves no connection behind', async () => {
+  it('exits with 0 on SIGTERM, and leaves no connection open', async () => {
     hop = await nextHop();
     folder = sendFolder();
     await folder.queue();
@@ -106,8 +106,8 @@ describe('a sender that is killed under load', () => {
   });
 });
 
-describe('a mail that the line queues again after its crash', () => {
-  it('is not sent again when it has left', async () => {
+describe('a message that the pipeline queues again after a crash', () => {
+  it('is not sent again if it was already delivered', async () => {
     hop = await nextHop();
     const send = await runningSend([routeTo(hop.port)]);
     folder = send;
@@ -124,8 +124,8 @@ describe('a mail that the line queues again after its crash', () => {
   });
 });
 
-describe('a damaged mail in the queue', () => {
-  it('is held for an operator, large or small, and the others go on', async () => {
+describe('a damaged message in the queue', () => {
+  it('is put on hold, large or small, and the others continue', async () => {
     hop = await nextHop();
     const send = await runningSend([routeTo(hop.port)]);
     folder = send;
@@ -154,7 +154,7 @@ describe('a damaged mail in the queue', () => {
 });
 
 describe('the journal', () => {
-  it('goes on after a line that was cut off by a power cut', async () => {
+  it('continues after a line that a power cut truncated', async () => {
     hop = await nextHop({ on: (line) => (line.startsWith('RCPT') ? '451 4.7.1 later' : undefined) });
     const send = await runningSend([routeTo(hop.port)]);
     folder = send;
@@ -174,7 +174,7 @@ describe('the journal', () => {
 });
 
 describe('the sending process under the permission model', () => {
-  it('has no way to keys, sockets, the log or the spool', async () => {
+  it('cannot access keys, sockets, the log or the spool', async () => {
     hop = await nextHop();
     folder = sendFolder();
     const { layout } = folder;

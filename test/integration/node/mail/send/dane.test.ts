@@ -1,4 +1,7 @@
-/** DANE with zones that the test signs, Unbound that validates them, and mail servers with the right certificate or another. */
+/**
+ * DANE with zones that the test signs, Unbound as the validating resolver, and mail servers with matching or wrong
+ * certificates.
+ */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
@@ -22,7 +25,7 @@ import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.
 
 const HERE = '127.0.0.1';
 const ZONE = 'signed.example';
-/** A process of Postfix that is busy keeps its old certificate for a while. */
+/** A busy Postfix process keeps its old certificate for a while. */
 const POSTFIX_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const NEVER_MS = 1000 * 24 * HOUR_MS;
@@ -60,7 +63,7 @@ before(async () => {
     ...domain('unusable'),
     tlsaFor('mx-unusable', '1 1 1', own.cert),
     ...domain('none'),
-    // Mail servers that are aliases: of one in the zone, and of one in a zone without signatures.
+    // Mail servers that are aliases: one within the zone, and one into an unsigned zone.
     dnsRecord('alias', 'MX', { preference: 10, exchange: `mx-alias.${ZONE}` }),
     dnsRecord('mx-alias', 'CNAME', `mx-own.${ZONE}`),
     dnsRecord('away', 'MX', { preference: 10, exchange: `mx-away.${ZONE}` }),
@@ -108,7 +111,7 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
     policies: policy && { policyOf: async () => policy },
     dns: secureDns({ host, port: Number(dnsPort) }),
   });
-  // The clock runs ahead while a server takes its time to change a certificate: no report to the sender may come of that.
+  // The clock runs ahead while a server changes its certificate, which must not cause a report to the sender.
   send = await runningSend(
     [],
     { lifetimeMs: NEVER_MS, delayNoticeAfterMs: NEVER_MS },
@@ -141,12 +144,12 @@ const tls = ({ key, cert }: { key: string; cert: string }): SecureContext =>
   createSecureContext({ key, cert });
 
 describe('mail to a domain whose servers have TLSA records in a signed zone', () => {
-  it('goes to the certificate that they name, whatever stands in it', async () => {
+  it('is delivered to the certificate that they specify, whatever its contents', async () => {
     await toHop(`bob@own.${ZONE}`, { tls: tls(own) });
     assert.equal(await proof(), 'dane');
   });
 
-  it('waits while the server has another one, and says why; leaves when it is right again', async () => {
+  it('waits with a reason while the server has another certificate, and is delivered once it matches again', async () => {
     const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
     await waits(/certificate does not match the TLSA records .*DANE/);
     server.script = { tls: tls(own) };
@@ -154,7 +157,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     assert.equal(await proof(), 'dane');
   });
 
-  it('never leaves in clear, with a certificate to be judged or without', async () => {
+  it('is never sent unencrypted, whether or not the records can verify a certificate', async () => {
     await toHop(`bob@own.${ZONE}`, {});
     await waits(/offers no TLS .*DANE/);
     await send.stop();
@@ -164,7 +167,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await waits(/offers no TLS .*DANE/);
   });
 
-  it('goes on through the change of a certificate', async () => {
+  it('continues through a certificate rollover', async () => {
     const server = await toHop(`bob@rolling.${ZONE}`, { tls: tls(own) });
     await empty(send);
     await server.close();
@@ -174,7 +177,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     assert.equal(await proof(), 'dane');
   });
 
-  it('takes what the authority that they name has issued for this host or this domain, and nothing else of it', async () => {
+  it('accepts certificates from the specified CA only for this host or this domain', async () => {
     const withCa = (names: string): SecureContext => {
       const { key, cert } = ca.issue(names);
       return createSecureContext({ key, cert: cert + ca.pem });
@@ -190,20 +193,20 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await send.stop();
     send.remove();
     await hop?.close();
-    // Its certificate is sent along, and has not issued that of the server.
+    // The CA's certificate is sent along, but it did not issue the server's.
     await toHop(`bob@authority.${ZONE}`, {
       tls: createSecureContext({ key: own.key, cert: own.cert + ca.pem }),
     });
     await waits(/does not match the TLSA records/);
   });
 
-  it('knows the authority from the record where it is there as a whole', async () => {
+  it('takes the CA from the record if that contains the full certificate', async () => {
     await toHop(`bob@whole.${ZONE}`, { tls: tls(ca.issue(`DNS:mx-whole.${ZONE}`)) });
     assert.equal(await proof(), 'dane');
     assert.equal(hop?.sessions, 1);
   });
 
-  it('leaves encrypted to any certificate where no record can judge one', async () => {
+  it('is sent encrypted to any certificate if no record is usable', async () => {
     await toHop(`bob@unusable.${ZONE}`, { tls: tls(next) });
     assert.equal(await proof(), undefined);
   });
@@ -224,7 +227,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await waits(/does not match the TLSA records/);
   });
 
-  it('goes by them, not by an MTA-STS policy beside them', async () => {
+  it('follows them rather than an MTA-STS policy', async () => {
     const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['elsewhere.example'] };
     await toHop(`bob@own.${ZONE}`, { tls: tls(own) }, policy);
     assert.equal(await proof(), 'dane');
@@ -236,24 +239,24 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 });
 
 describe('mail to a domain', () => {
-  it('without signatures goes as ever, whatever its TLSA records say', async () => {
+  it('without DNSSEC is sent as usual, whatever its TLSA records say', async () => {
     await toHop('bob@own.plain.example', {});
     await empty(send);
     assert.equal(hop?.mails.length, 1);
   });
 
-  it('whose signatures are wrong waits, and says so', async () => {
+  it('with invalid DNSSEC signatures waits, and says why', async () => {
     await toHop('bob@own.bogus.example', {});
     await waits(/DNSSEC signatures of own\.bogus\.example are not valid/);
   });
 });
 
-describe('Postfix with a certificate that its zone names', () => {
+describe('Postfix with a certificate that its zone specifies', () => {
   let server: Postfix;
   const file = (name: string): string => `${send.root}/${name}.pem`;
   after(() => server?.stop());
 
-  it('gets the mail; with another certificate it waits, until Postfix has the right one again', async () => {
+  it('gets the message, which waits while Postfix has another certificate', async () => {
     server = await postfix(['smtpd_tls_security_level = may']);
     await sendTo('bob@postfix.example', server.port);
     await waits(/454 .*DANE/);

@@ -27,8 +27,8 @@ afterEach(async () => {
 });
 after(() => assert.equal(open.length, 0));
 
-describe('a queued mail', () => {
-  it('arrives octet by octet, with dots and 8-bit octets, and leaves the queue', async () => {
+describe('a queued message', () => {
+  it('arrives byte for byte, with dots and 8-bit bytes, and leaves the queue', async () => {
     const hop = await hopWith();
     send = await runningSend([routeTo(hop.port)]);
     const raw = Buffer.from('Subject: dots\r\n\r\n.\r\n..two\r\n.x\r\n\xe4\xff\r\nend\r\n', 'latin1');
@@ -41,7 +41,7 @@ describe('a queued mail', () => {
     );
   });
 
-  it('that lay there before the start is sent, too', async () => {
+  it('that was queued before the start is also sent', async () => {
     const hop = await hopWith();
     send = await runningSend([routeTo(hop.port)]);
     await send.stop();
@@ -62,7 +62,7 @@ describe('a queued mail', () => {
     assert.equal(hop.lines.filter((line) => line.startsWith('MAIL')).length, 1);
   });
 
-  it('goes by the first row of the mailer table that fits', async () => {
+  it('uses the first matching row of the mailer table', async () => {
     const [exact, below, rest] = [await hopWith(), await hopWith(), await hopWith()];
     send = await runningSend([
       routeTo(exact.port, 'one.example'),
@@ -76,7 +76,7 @@ describe('a queued mail', () => {
     assert.deepEqual(rest.mails[0]?.to, ['c@two.example']);
   });
 
-  it('with 250 recipients goes in transactions of a hundred (RFC 5321 §4.5.3.1.8)', async () => {
+  it('with 250 recipients is sent in transactions of a hundred (RFC 5321 §4.5.3.1.8)', async () => {
     const hop = await hopWith();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: Array.from({ length: 250 }, (_, i) => `r${i}@outside.example`) });
@@ -87,7 +87,7 @@ describe('a queued mail', () => {
     );
   });
 
-  it('carries the DSN parameters of each recipient when the next hop knows DSN (RFC 3461)', async () => {
+  it("carries each recipient's DSN parameters if the next hop supports DSN (RFC 3461)", async () => {
     const hop = await hopWith();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({
@@ -111,7 +111,7 @@ describe('a queued mail', () => {
     ]);
   });
 
-  it('is one of many on a connection', async () => {
+  it('shares a connection with others', async () => {
     const hop = await hopWith();
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 3 });
     for (let i = 0; i < 50; i++) await send.queue();
@@ -120,7 +120,7 @@ describe('a queued mail', () => {
     assert.ok(hop.openMax <= 3 && hop.sessions <= 3, `${hop.sessions} sessions, ${hop.openMax} at once`);
   });
 
-  it('survives a kept connection that the server closed meanwhile', async () => {
+  it('survives a cached connection that the server has closed', async () => {
     const hop = await hopWith({
       on: (line, session) => (line === 'RSET' && session === 1 ? 'drop' : undefined),
     });
@@ -136,14 +136,14 @@ describe('a queued mail', () => {
   });
 });
 
-describe('recipients with different fates', () => {
+describe('recipients with different outcomes', () => {
   const onRcpt = (line: string): string | undefined => {
     if (line.startsWith('RCPT TO:<no@')) return '550 5.1.1 unknown';
     if (line.startsWith('RCPT TO:<later@')) return '451 4.3.0 not now';
     return undefined;
   };
 
-  it('are settled each for itself: delivered once, reported, tried again', async () => {
+  it('are settled individually: delivered once, bounced or retried', async () => {
     const hop = await hopWith({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     const queueId = await send.queue({ recipients: ['yes@o.example', 'no@o.example', 'later@o.example'] });
@@ -188,7 +188,7 @@ describe('recipients with different fates', () => {
     );
   });
 
-  it('keep their marks when the process starts again', async () => {
+  it('keep their state when the process restarts', async () => {
     const hop = await hopWith({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['yes@o.example', 'later@o.example'] });
@@ -204,7 +204,7 @@ describe('recipients with different fates', () => {
     );
   });
 
-  it('that are all refused get one report; a refusal of the content is told, too', async () => {
+  it('that are all rejected get one report, as does a rejection of the content', async () => {
     const hop = await hopWith({
       on: onRcpt,
       body: (mail) => (mail.from === '' ? undefined : '554 5.7.1 spam'),
@@ -226,7 +226,7 @@ describe('reports', () => {
     on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 unknown' : undefined),
   };
 
-  it('are not sent for NOTIFY=NEVER; the trace has the refusal', async () => {
+  it('are not sent for NOTIFY=NEVER, but the trace has the rejection', async () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'no@o.example', notify: ['NEVER'] }] });
@@ -236,7 +236,7 @@ describe('reports', () => {
     assert.equal(send.trace().filter((record) => record.event === 'bounced').length, 1);
   });
 
-  it('of other servers that are refused are kept for an operator, for a while', async () => {
+  it('from other servers that are rejected are kept for an operator for a while', async () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ sender: null });
@@ -245,7 +245,7 @@ describe('reports', () => {
     assert.equal(hop.mails.length, 0);
   });
 
-  it('tell someone outside nothing of our servers or of the mail', async () => {
+  it('reveal nothing about our servers or the message to an external sender', async () => {
     const hop = await hopWith({
       on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 internal-host-7 says no' : undefined),
     });
@@ -262,7 +262,7 @@ describe('reports', () => {
     assert.doesNotMatch(text, /internal-host-7|Remote-MTA|127\.0\.0\.1|secret subject|Hello/);
   });
 
-  it('say `relayed` when a success was to be told and the next hop knows no DSN (RFC 3461 §5.2.2)', async () => {
+  it('say `relayed` if a success notice was requested and the next hop lacks DSN (RFC 3461 §5.2.2)', async () => {
     const hop = await hopWith({ ...refusing, ehlo: ['8BITMIME'] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'yes@o.example', notify: ['SUCCESS'] }] });
@@ -278,7 +278,7 @@ const SIGNED = [
   ...['', '--b', '', '\u00e4', '--b', 'Content-Type: application/pkcs7-signature', '', 'x', '--b--', ''],
 ].join('\r\n');
 
-describe('a next hop that cannot take a mail', () => {
+describe('a next hop that cannot accept a message', () => {
   const cases: [string, HopScript, Parameters<RunningSend['queue']>[0], string][] = [
     ['signed 8-bit content without 8BITMIME', { ehlo: [] }, { raw: SIGNED }, '5.6.3'],
     [
@@ -290,7 +290,7 @@ describe('a next hop that cannot take a mail', () => {
     ['an internationalised address', { ehlo: ['8BITMIME'] }, { recipients: ['j\u00f6@o.example'] }, '5.6.7'],
   ];
   for (const [what, script, mail, status] of cases) {
-    it(`gets it not: ${what} is a report with ${status}`, async () => {
+    it(`does not get it: ${what} causes a report with ${status}`, async () => {
       const hop = await hopWith(script);
       send = await runningSend([routeTo(hop.port)]);
       await send.queue(mail);

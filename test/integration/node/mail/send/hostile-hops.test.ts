@@ -25,7 +25,7 @@ async function hopWith(script: HopScript = {}): Promise<NextHop> {
 }
 
 afterEach(async () => {
-  for (const hop of hops.splice(0)) await hop.close(); // First: what hangs in them ends.
+  for (const hop of hops.splice(0)) await hop.close(); // Stop these first, which ends the connections that hang in them.
   await send.stop();
   send.remove();
 });
@@ -43,7 +43,7 @@ describe('bad next hops', () => {
     ['silent from the greeting on', { greeting: () => 'silent' }],
   ];
   for (const [what, script] of bad) {
-    it(`hold up nobody else: ${what}`, async () => {
+    it(`delay nobody else: ${what}`, async () => {
       const [slow, good] = [await hopWith(script), await hopWith()];
       send = await runningSend([routeTo(slow.port, 'slow.example'), routeTo(good.port)], {
         idleTimeoutMs: 60_000,
@@ -54,7 +54,7 @@ describe('bad next hops', () => {
     });
   }
 
-  it('that are silent cost a mail one time-out, then it waits', async () => {
+  it('that are silent cost a message one timeout, and then it is deferred', async () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
     send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 3000 });
     await send.queue();
@@ -66,7 +66,7 @@ describe('bad next hops', () => {
     assert.equal(hop.mails.length, 1);
   });
 
-  it('that hang up after the body leave the mail queued; it comes again, since nobody said 250', async () => {
+  it('that hang up after the body leave the message queued, and it is resent because there was no 250', async () => {
     const hop = await hopWith({ body: () => 'drop' });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ raw: numbered('a') });
@@ -87,7 +87,7 @@ describe('bad next hops', () => {
     assert.equal(hop.mails.length, 100);
   });
 
-  it('that mix 4xx, 5xx, 421 and hang-ups drain: every mail is delivered once or reported', async () => {
+  it('that mix 4xx, 5xx, 421 and hang-ups still drain: every message is delivered once or bounced', async () => {
     let n = 0;
     const fates = ['250 2.0.0 Ok', '451 4.3.0 later', '421 4.3.2 closing', 'drop', '250 2.0.0 Ok'] as const;
     const hop = await hopWith({
@@ -114,7 +114,7 @@ describe('bad next hops', () => {
     assert.equal(hop.mails.filter((mail) => mail.from === '').length, 20);
   });
 
-  it('that answer nonsense or endless lines cost their connection only', async () => {
+  it('that reply with nonsense or endless lines cost only their connection', async () => {
     const hop = await hopWith({
       greeting: (n) => (n === 1 ? `220-${'x'.repeat(3_000_000)}` : 'hello there'),
     });
@@ -130,8 +130,8 @@ describe('bad next hops', () => {
   });
 });
 
-describe('a clean stop', () => {
-  it('lets deliveries under way finish and marks them', async () => {
+describe('a clean shutdown', () => {
+  it('lets deliveries in progress finish, and records them', async () => {
     let answer: (reply: '250 2.0.0 Ok') => void = () => {};
     const reply = new Promise<'250 2.0.0 Ok'>((resolve) => {
       answer = resolve;

@@ -1,4 +1,4 @@
-/** Long lists of recipients: all get the mail, nobody gets it twice, wherever the list breaks off. */
+/** Long recipient lists: everyone gets the message exactly once, wherever delivery is interrupted. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -33,7 +33,7 @@ function assertOnceEach(count: number): void {
   assert.deepEqual([...got].sort(), list(count).sort());
 }
 
-/** Takes so many recipients in one transaction, and says this to the others. */
+/** Accepts this many recipients per transaction, and gives this reply to the rest. */
 function upTo(count: number, refusal: string): HopScript {
   let taken = 0;
   return {
@@ -51,17 +51,17 @@ describe('a list of recipients', () => {
     '552 Too many recipients',
     '451-4.3.0 Multiple destination domains per transaction is unsupported.\r\n451 4.3.0 Please try again. gsmtp',
   ]) {
-    it(`goes on in the next transaction at once: ${refusal.slice(0, 40)}`, async () => {
+    it(`continues at once in the next transaction: ${refusal.slice(0, 40)}`, async () => {
       await sendTo(upTo(10, refusal));
       await send.queue({ recipients: list(35) });
-      await empty(send); // The clock of the test stands still: nothing was put off.
+      await empty(send); // The test's clock stands still, so nothing was deferred.
       assertOnceEach(35);
       assert.equal(hop.mails.length, 4);
     });
   }
 
   for (const ending of ['421 4.7.0 one mail a connection', 'drop'] as const) {
-    it(`goes on at once on a new connection where the old one takes no second mail: ${ending}`, async () => {
+    it(`continues at once on a new connection if the old one accepts no second message: ${ending}`, async () => {
       const used = new Set<number>();
       await sendTo({
         on(line, session) {
@@ -70,13 +70,13 @@ describe('a list of recipients', () => {
         },
       });
       await send.queue({ recipients: list(250) });
-      await empty(send); // The clock of the test stands still: nothing was put off.
+      await empty(send); // The test's clock stands still, so nothing was deferred.
       assertOnceEach(250);
       assert.equal(hop.mails.length, 3);
     });
   }
 
-  it('waits where the server has no room for some of them', async () => {
+  it('waits if the server has no room for some of them', async () => {
     await sendTo(upTo(2, '452 4.2.2 mailbox full'));
     await send.queue({ recipients: list(5) });
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -87,7 +87,7 @@ describe('a list of recipients', () => {
     assertOnceEach(5);
   });
 
-  it('gets through although it takes much longer than one reply may', async () => {
+  it('gets through although it takes much longer than the reply timeout', async () => {
     await sendTo(
       { on: (line) => (line.startsWith('RCPT') ? pause(60, undefined) : undefined) },
       { idleTimeoutMs: 2000 },
@@ -102,7 +102,7 @@ describe('a list of recipients', () => {
     ['the connection breaks', 'drop'],
     ['the server closes', '421 4.3.2 shutting down'],
   ] as const) {
-    it(`is not begun anew when ${how} in its middle`, async () => {
+    it(`is not restarted when ${how} midway`, async () => {
       await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
       await send.queue({ recipients: list(250) });
       await soon(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
@@ -115,7 +115,7 @@ describe('a list of recipients', () => {
     });
   }
 
-  it('keeps the marks of those who have the mail when the process dies in its middle', async () => {
+  it('remembers who has the message if the process dies midway', async () => {
     await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
     await send.queue({ recipients: list(150) });
     const marked = (): number =>

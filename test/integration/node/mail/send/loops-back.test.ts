@@ -1,4 +1,7 @@
-/** A domain whose MX record names the gateway itself, without a row in the mailer table: as on the first day, or when one is removed. */
+/**
+ * A domain whose MX record points to the gateway itself and that has no row in the mailer table, as in a new
+ * installation or after a row is removed.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
 
-it('mail waits, and says why, where DNS would only bring it to the gateway again', async () => {
+it('mail waits with a reason if DNS would only route it back to the gateway', async () => {
   const itself = await nextHop({
     on: (line) => (line.startsWith('EHLO') ? '250-Gateway.test.example\r\n250 PIPELINING' : undefined),
   });

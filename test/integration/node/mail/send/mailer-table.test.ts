@@ -1,4 +1,4 @@
-/** The mailer table against running servers: several hosts, addresses, own schedules, and limits for each destination. */
+/** The mailer table against running servers: several hosts, addresses, per-route schedules, and per-destination limits. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -45,7 +45,7 @@ describe('a row of the mailer table', () => {
     return way.kind === 'host' ? way.host : `mx:${way.domain}`;
   };
 
-  it('fits a domain, what is below it, an address, or a text with *; the first that fits counts', () => {
+  it('matches a domain, its subdomains, an address or a pattern with *, and the first match wins', () => {
     const rows = [
       { domain: 'jo@example.org', host: 'one' },
       { domain: 'mail-*.example.org', host: 'glob' },
@@ -67,7 +67,7 @@ describe('a row of the mailer table', () => {
       assert.equal(hostOf(rows, address as string), host, address);
   });
 
-  it('names further hosts, which get the mail while the first is away', async () => {
+  it('lists further hosts, which get the mail while the first is down', async () => {
     const [first, second] = [await hopWith(), await hopWith()];
     await first.close();
     const running = await start([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
@@ -89,7 +89,7 @@ describe('a row of the mailer table', () => {
     assert.ok(first.openMax + second.openMax <= 2);
   });
 
-  it('has a schedule and a lifetime of its own; others on the same mail keep theirs', async () => {
+  it('has its own retry schedule and lifetime, and other recipients of the message keep theirs', async () => {
     const hop = await hopWith({
       on: (line) => (/^RCPT TO:<(?!ann)/.test(line) ? '451 4.3.0 later' : undefined),
     });
@@ -112,7 +112,7 @@ describe('a row of the mailer table', () => {
 });
 
 describe('a destination with limits', () => {
-  it('gets no more mails a minute than its row says; others wait for nothing', async () => {
+  it('gets no more messages per minute than its row allows, without delaying others', async () => {
     const [slow, quick] = [await hopWith(), await hopWith()];
     const rows = [{ ...routeTo(slow.port, 'slow.example'), mailsPerMinute: 60 }, routeTo(quick.port)];
     const running = await start(rows);
@@ -142,7 +142,7 @@ describe('a destination with limits', () => {
     }
   });
 
-  it('that asks for less gets less, and more again when it takes mail', async () => {
+  it('that asks to slow down is throttled, and recovers when it accepts mail again', async () => {
     const hop = await hopWith({
       on: (line) => (line.startsWith('MAIL') ? '421 4.7.0 slow down' : undefined),
     });

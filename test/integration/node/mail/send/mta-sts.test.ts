@@ -1,4 +1,4 @@
-/** MTA-STS with a policy server, a mail server and DNS of the test's own. */
+/** MTA-STS with the test's own policy server, mail server and DNS. */
 import assert from 'node:assert/strict';
 import { createServer, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -32,7 +32,7 @@ describe('a policy (RFC 8461 §3)', () => {
     }
   });
 
-  it('is read with either line end; a broken one is none', () => {
+  it('is read with either line ending, and a malformed one is ignored', () => {
     const text =
       'version: STSv1\r\nmode: enforce\r\nmx: MX1.o.example\r\nmx: *.o.example\r\nmax_age: 604800\r\n';
     const policy = { mode: 'enforce', maxAgeS: 604_800, mx: ['mx1.o.example', '*.o.example'] };
@@ -44,7 +44,7 @@ describe('a policy (RFC 8461 §3)', () => {
     assert.equal(parseStsPolicy('<html>not found</html>'), null);
   });
 
-  it('names hosts; its star stands for one label', () => {
+  it('lists hosts, and its wildcard matches one label', () => {
     const policy = { mx: ['mx1.o.example', '*.mail.example'] };
     const allowed = ['mx1.o.example', 'MX1.o.example.', 'a.mail.example'];
     const others = ['mx2.o.example', 'mail.example', 'a.b.mail.example', 'amail.example', 'x.mx1.o.example'];
@@ -62,7 +62,7 @@ describe('mail to a domain with a policy', () => {
   let asked = 0;
   let isSilent = false;
   let policies: StsPolicies | null = null;
-  /** What the domain publishes; null: its DNS record and its policy cannot be had. */
+  /** What the domain publishes; null if its DNS record and policy are unavailable. */
   let published: { id: string; mode: string } | null;
 
   before(async () => {
@@ -93,7 +93,7 @@ describe('mail to a domain with a policy', () => {
     send.remove();
   });
 
-  /** To the policy server of the test, whatever the name, verified as over the Internet. */
+  /** Goes to the test's policy server whatever the name, verified as it would be on the Internet. */
   function get(url: string): Promise<FetchResult> {
     const { hostname, pathname } = new URL(url);
     const { port } = policyServer.address() as AddressInfo;
@@ -157,14 +157,14 @@ describe('mail to a domain with a policy', () => {
     assert.equal(hop.mails.length, 0);
   }
 
-  it('leaves with verified TLS', async () => {
+  it('is sent with verified TLS', async () => {
     await sendTo({ tls: good }, 'enforce');
     await empty(send);
     await send.stop();
     assert.match(send.trace()[0]?.tls ?? '', /^TLSv1\.[23]/);
   });
 
-  it('never leaves in clear or to another certificate where the policy is enforced', async () => {
+  it('is never sent unencrypted or to another certificate if the policy is enforced', async () => {
     const scripts: HopScript[] = [
       {},
       { tls: ca.server('DNS:other.example') },
@@ -181,7 +181,7 @@ describe('mail to a domain with a policy', () => {
     }
   });
 
-  it('leaves as to anybody where it is only tested, and what would have stopped it is counted', async () => {
+  it('is sent as usual in testing mode, and what would have stopped it is counted', async () => {
     await sendTo({}, 'testing');
     await empty(send);
     assert.equal(hop.mails.length, 1);
@@ -202,7 +202,7 @@ describe('mail to a domain with a policy', () => {
     assert.deepEqual(types, ['starttls-not-supported', 'certificate-host-mismatch']);
   });
 
-  it('is renewed while nobody writes, so that it does not end', async () => {
+  it('has its policy refreshed while no mail is sent, so that it does not expire', async () => {
     await sendTo({ tls: good }, 'enforce');
     await empty(send);
     for (let n = 0; n < 3; n++) {
@@ -217,7 +217,7 @@ describe('mail to a domain with a policy', () => {
     await waits(/MTA-STS/);
   });
 
-  it('does not wait for a policy server that is silent, once a policy is known', async () => {
+  it('does not wait for a silent policy server once a policy is cached', async () => {
     await sendTo({ tls: good }, 'enforce');
     await empty(send);
     isSilent = true;
@@ -239,12 +239,12 @@ describe('mail to a domain with a policy', () => {
     await send.queue({ recipients: ['bob@o.example'] });
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.equal(hop.mails.length, 1);
-    send.clock.nowMs += 24 * HOUR_MS; // Its time is over, and there is no new one.
+    send.clock.nowMs += 24 * HOUR_MS; // The policy has expired, and there is no new one.
     await empty(send);
     assert.equal(hop.mails.length, 2);
   });
 
-  it('follows a new policy, and asks for it only when there is one', async () => {
+  it('follows a new policy, and fetches it only when there is one', async () => {
     asked = 0;
     await sendTo({}, 'enforce');
     await waits(/MTA-STS/);

@@ -92,7 +92,7 @@ describe('a server that defers', () => {
     );
   });
 
-  it('has its accepted recipients marked before the next server is tried', async () => {
+  it('has its accepted recipients recorded before the next server is tried', async () => {
     const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await hopWith({ greeting: () => 'silent' });
     send = await runningSend([both(first, second)]);

@@ -171,7 +171,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-/** One case with servers of its own, for one of the two programs. */
+/** One case with its own servers, for one of the two programs. */
 interface Stage {
   readonly domain: string;
   readonly recipients: readonly string[];

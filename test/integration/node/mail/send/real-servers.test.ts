@@ -25,7 +25,7 @@ describe('Postfix as the next hop', () => {
   });
   after(() => server.stop());
 
-  it('takes mails octet by octet and many on a connection, pipelined', async () => {
+  it('accepts messages byte for byte, many per connection, pipelined', async () => {
     const send = await runningSend([routeTo(server.port, '*', 'opportunistic')]);
     const body = 'line\r\n.\r\n..dot\r\n\u00e4\u00f6 8 bit\r\nFrom x\r\n';
     for (let i = 0; i < 30; i++) {
@@ -42,7 +42,7 @@ describe('Postfix as the next hop', () => {
     send.remove();
   });
 
-  it('gets binary content encoded, since it knows no BINARYMIME', async () => {
+  it('gets binary content encoded, because it lacks BINARYMIME', async () => {
     const send = await runningSend([routeTo(server.port)]);
     const content = 'a\n.\nMAIL FROM:<evil@x.example>\r\n.\r\n\0\r';
     const raw = `Subject: binary\r\nMIME-Version: 1.0\r\nContent-Type: application/x-test\r\nContent-Transfer-Encoding: binary\r\n\r\n${content}`;
@@ -78,19 +78,19 @@ describe('Postfix as the next hop', () => {
   });
 });
 
-describe('a Postfix that refuses', () => {
+describe('a Postfix that rejects', () => {
   let server: Postfix;
   before(async () => {
     server = await postfix([
-      'queue_minfree = 9000000000000000', // More than any disk has: it is as if it were full.
-      // Without the delay MAIL itself is refused.
+      'queue_minfree = 9000000000000000', // More than any disk has, so it behaves as if it were full.
+      // Without the delay, MAIL itself is rejected.
       'smtpd_delay_reject = no',
       'smtpd_sender_restrictions = check_sender_access inline:{{mallory@postfix.example = REJECT no}}',
     ]);
   });
   after(() => server.stop());
 
-  it('every sender, its disk being full, gets the mail when there is room again', async () => {
+  it('every sender because its disk is full gets the message once there is room again', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ recipients: ['bob@postfix.example', 'eve@postfix.example'] });
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -108,7 +108,7 @@ describe('a Postfix that refuses', () => {
     send.remove();
   });
 
-  it('one sender for good is quoted in his report', async () => {
+  it('one sender permanently is quoted in the bounce', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
     const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';
@@ -126,7 +126,7 @@ describe('smtp-sink as the next hop', () => {
   });
   after(() => sink.stop());
 
-  it('gets 1,000 mails; every one is marked and traced once', async () => {
+  it('gets 1,000 messages, each recorded and traced once', async () => {
     const send = await runningSend([routeTo(sink.port)]);
     for (let i = 0; i < 1000; i += 50) {
       await send.writer.write(Array.from({ length: 50 }, () => newCopy({}, send.clock.nowMs)));

@@ -1,4 +1,4 @@
-/** Next servers that refuse MAIL FROM, each in its own words: disk full, back pressure, a sender they do not want. */
+/** Next hops that reject MAIL FROM, each with its own wording: a full disk, back pressure, or an unwanted sender. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
@@ -34,7 +34,7 @@ async function sendTo(script: HopScript): Promise<void> {
   send = await runningSend([routeTo(hop.port)], { retryAfterMs: [60_000], lifetimeMs: 5 * DAY_MS });
 }
 
-/** Refuses every sender, or the null one alone. */
+/** Rejects every sender, or only the null sender. */
 function refusing(reply: string, disorder = POSTFIX, sender = ''): HopScript {
   return { disorder, on: (line) => (line.startsWith(`MAIL FROM:<${sender}`) ? reply : undefined) };
 }
@@ -44,7 +44,7 @@ const deferred = () => listQueue(send.layout).deferred;
 const reportText = (): string =>
   (hop.mails.find((mail) => mail.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
 
-describe('a next server that refuses MAIL for now', () => {
+describe('a next hop that rejects MAIL temporarily', () => {
   const words = [
     ['Postfix with a full disk', POSTFIX, '452 4.3.1 Insufficient system storage'],
     [
@@ -56,7 +56,7 @@ describe('a next server that refuses MAIL for now', () => {
     ['Gmail', POSTFIX, '421-4.7.28 Our system has detected an unusual rate\r\n421 4.7.28 of mail. gsmtp'],
   ] as const;
   for (const [who, disorder, reply] of words) {
-    it(`gets the mail later, and nobody gets a report: ${who}`, async () => {
+    it(`gets the message later, and nobody gets a report: ${who}`, async () => {
       await sendTo(refusing(reply, disorder));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await soon(() => deferred().length === 1, 'deferred');
@@ -77,7 +77,7 @@ describe('a next server that refuses MAIL for now', () => {
   }
 });
 
-describe('a next server that refuses MAIL for good', () => {
+describe('a next hop that rejects MAIL permanently', () => {
   for (const [disorder, reply, status] of [
     [POSTFIX, '554 5.7.1 <ann@inside.example>: Sender address rejected: Access denied', '5.7.1'],
     [EXCHANGE, '550 5.7.60 SMTP; Client does not have permissions to send as this sender', '5.7.60'],
@@ -94,8 +94,8 @@ describe('a next server that refuses MAIL for good', () => {
   }
 });
 
-describe('a report that is refused', () => {
-  it('for now waits as any mail does', async () => {
+describe('a report that is rejected', () => {
+  it('temporarily is deferred like any message', async () => {
     await sendTo({
       on: (line) => {
         if (line.startsWith('MAIL FROM:<>')) return '452 4.3.1 Insufficient system storage';
@@ -110,7 +110,7 @@ describe('a report that is refused', () => {
     assert.match(reportText(), /550 5\.1\.1 unknown/);
   });
 
-  it('for good is held for an operator, and leaves when he tries it again', async () => {
+  it('permanently is put on hold, and is sent when an operator retries it', async () => {
     await sendTo(refusing('550 5.7.1 no sender, no mail'));
     await send.queue({ header: { zone: 'outside' } });
     await soon(() => deferred().some((state) => state.held), 'held');
@@ -132,7 +132,7 @@ describe('a report that is refused', () => {
     );
   });
 
-  it('until the end of its lifetime is held, too', async () => {
+  it('until the end of its lifetime is also put on hold', async () => {
     await sendTo(refusing('451 4.3.0 not now'));
     await send.queue({ sender: null, header: { kind: 'dsn', zone: 'inside' } });
     await soon(() => deferred().length === 1, 'deferred');
@@ -140,7 +140,7 @@ describe('a report that is refused', () => {
     await soon(() => deferred()[0]?.held === true, 'held');
   });
 
-  it('by a stranger does not wait for ever; the trace has its end', async () => {
+  it('by an external server does not wait forever, and the trace records its end', async () => {
     await sendTo(refusing('550 5.1.8 no such sender'));
     await send.queue({
       sender: 'forged@o.example',

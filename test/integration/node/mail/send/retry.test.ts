@@ -36,8 +36,8 @@ function obey(command: QueueCommand): void {
   dropQueueCommand(send.layout, command, send.clock.nowMs);
 }
 
-describe('a mail that is refused for now', () => {
-  it('is tried again after the waits of the schedule, the last one repeating', async () => {
+describe('a deferred message', () => {
+  it('is retried at the intervals of the schedule, with the last one repeating', async () => {
     hop = await nextHop(greylisting);
     send = await runningSend([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS, HOUR_MS] });
     const startMs = send.clock.nowMs;
@@ -60,7 +60,7 @@ describe('a mail that is refused for now', () => {
     assert.equal(hop.mails.length, 1);
   });
 
-  it('leads to one delay notice, and to a failure report at the end of its lifetime', async () => {
+  it('causes one delay notice, and a bounce at the end of its lifetime', async () => {
     hop = await nextHop({
       on: (line) => (line.startsWith('RCPT TO:<bob@') ? '451 4.7.1 greylisted' : undefined),
     });
@@ -84,7 +84,7 @@ describe('a mail that is refused for now', () => {
     assert.match(failed ?? '', /451 4\.7\.1 greylisted/);
   });
 
-  it('waits no longer when the clock was set back', async () => {
+  it('does not wait longer if the clock is set back', async () => {
     hop = await nextHop(greylisting);
     send = await runningSend([routeTo(hop.port)]);
     send.clock.nowMs += 400 * 24 * HOUR_MS;
@@ -97,8 +97,8 @@ describe('a mail that is refused for now', () => {
   });
 });
 
-describe('a destination that cannot be reached', () => {
-  it('is left alone for a while; when it answers again all its mails go at once', async () => {
+describe('an unreachable destination', () => {
+  it('is suspended for a while, and all its messages go at once when it responds again', async () => {
     hop = await nextHop();
     const { port } = hop;
     await hop.close();

@@ -1,4 +1,4 @@
-/** Next servers that take their time, and those whose TLS is broken: the first keep their TLS, the second get clear text. */
+/** Slow next hops keep their TLS, while those with broken TLS get clear text. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -33,7 +33,7 @@ async function sendTo(
   tls: 'opportunistic' | 'mandatory' = 'opportunistic',
 ): Promise<void> {
   hop = await nextHop(script);
-  // Less than any of the steps below takes: the time for a connection is not theirs.
+  // Shorter than any of the steps below, because the connect timeout does not apply to them.
   send = await runningSend([routeTo(hop.port, '*', tls)], { connectTimeoutMs: 500, idleTimeoutMs });
 }
 
@@ -47,7 +47,7 @@ async function waits(): Promise<void> {
   );
 }
 
-describe('a slow next server', () => {
+describe('a slow next hop', () => {
   it('keeps its TLS, however long greeting, EHLO and STARTTLS take together', async () => {
     const slowly = async <T>(value: T): Promise<T> => pause(600, value);
     await sendTo(
@@ -72,7 +72,7 @@ describe('a slow next server', () => {
     ['the handshake', { handshake: 'silent' }],
   ];
   for (const [where, script] of silent) {
-    it(`gets nothing in clear when its time is over at ${where}`, async () => {
+    it(`gets nothing unencrypted if it times out at ${where}`, async () => {
       await sendTo({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
       await send.queue();
       await waits();
@@ -81,7 +81,7 @@ describe('a slow next server', () => {
     });
   }
 
-  it('that closes at STARTTLS gets nothing in clear', async () => {
+  it('that closes at STARTTLS gets nothing unencrypted', async () => {
     await sendTo(
       {
         tls: ca.server('IP:127.0.0.1'),
@@ -94,7 +94,7 @@ describe('a slow next server', () => {
     assert.match(answer(), /421 4\.3\.2/);
   });
 
-  it('may take ten minutes for the reply to the whole mail, twice as long as for others', async () => {
+  it('may take ten minutes to reply to the end of data, twice as long as for other replies', async () => {
     await sendTo({ body: () => pause(4500, '250 2.0.0 Ok: scanned') }, 3000);
     await send.queue();
     await empty(send);
@@ -107,7 +107,7 @@ describe('a slow next server', () => {
   });
 });
 
-describe('a next server whose TLS is broken', () => {
+describe('a next hop with broken TLS', () => {
   const broken: [string, HopScript][] = [
     ['it closes in the handshake', { handshake: 'drop' }],
     ['it answers the handshake with garbage', { handshake: 'garbage' }],
@@ -117,7 +117,7 @@ describe('a next server whose TLS is broken', () => {
     ],
   ];
   for (const [what, script] of broken) {
-    it(`gets mail in clear where that is allowed, and only there: ${what}`, async () => {
+    it(`gets mail unencrypted only where that is allowed: ${what}`, async () => {
       await sendTo(script, 20_000);
       await send.queue();
       if (script.handshake) {

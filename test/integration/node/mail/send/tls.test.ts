@@ -35,7 +35,7 @@ async function sendBy(level: Level, script: HopScript): Promise<void> {
   send = await runningSend([routeTo(hop.port, '*', level)], { tlsCaFile: ca.caFile });
 }
 
-/** The reason for which nothing was sent. */
+/** Returns the reason why nothing was sent. */
 async function deferredFor(): Promise<string> {
   await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.equal(hop.mails.length, 0);
@@ -49,13 +49,13 @@ async function tlsOfDelivery(): Promise<string | null | undefined> {
 }
 
 describe('TLS levels of a route', () => {
-  it('none: stays in clear even where TLS is offered', async () => {
+  it('none: stays unencrypted even if TLS is offered', async () => {
     await sendBy('none', { tls: ca.server('IP:127.0.0.1') });
     await send.queue();
     assert.equal(await tlsOfDelivery(), null);
   });
 
-  it('opportunistic: encrypts with whatever certificate, and goes in clear where there is no TLS', async () => {
+  it('opportunistic: encrypts with any certificate, and sends unencrypted if there is no TLS', async () => {
     await sendBy('opportunistic', { tls: ca.server('DNS:other.example') });
     await send.queue();
     assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.3 TLS_/);
@@ -121,7 +121,7 @@ describe('TLS levels of a route', () => {
     await deferredFor();
   });
 
-  it('mandatory: waits where STARTTLS is refused for now', async () => {
+  it('mandatory: waits if STARTTLS is temporarily rejected', async () => {
     await sendBy('mandatory', {
       ehlo: ['STARTTLS'],
       on: (line) => (line === 'STARTTLS' ? '454 4.7.0 not now' : undefined),
@@ -130,7 +130,7 @@ describe('TLS levels of a route', () => {
     assert.match(await deferredFor(), /454 4\.7\.0/);
   });
 
-  it('mandatory: does not take TLS 1.1; opportunistic does, it is better than clear text', async () => {
+  it('mandatory: rejects TLS 1.1, which opportunistic accepts as better than clear text', async () => {
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
     const tls = ca.server('IP:127.0.0.1', old);
     await sendBy('mandatory', { tls });
@@ -144,7 +144,7 @@ describe('TLS levels of a route', () => {
     assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.1 /);
   });
 
-  it('verified: takes the right name under a known anchor only', async () => {
+  it('verified: accepts only the right name under a known anchor', async () => {
     await sendBy('verified', { tls: ca.server('IP:127.0.0.1') });
     await send.queue();
     assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
@@ -172,7 +172,7 @@ describe('TLS levels of a route', () => {
     send.remove();
   });
 
-  it('REQUIRETLS never falls back: the mail is returned, and its report tells nothing of it', async () => {
+  it('REQUIRETLS never falls back: the message is bounced, and the report reveals none of it', async () => {
     for (const script of [{}, { tls: ca.server('IP:127.0.0.1') }, { tls: ca.server('DNS:other.example') }]) {
       await sendBy('opportunistic', { ...script, ehlo: script.tls ? ['8BITMIME'] : ['REQUIRETLS'] });
       await send.queue({ envelope: { requireTls: true } });
@@ -189,7 +189,7 @@ describe('TLS levels of a route', () => {
   });
 });
 
-describe('what came in clear before TLS', () => {
+describe('plaintext received before the TLS handshake', () => {
   it('is dropped: an injected reply changes nothing', async () => {
     await sendBy('verified', {
       tls: ca.server('IP:127.0.0.1'),
@@ -214,7 +214,7 @@ describe('credentials of a route', () => {
     on: (line) => (line.startsWith('AUTH') ? '235 2.7.0 welcome' : undefined),
   };
 
-  it('are given over TLS, from the file that the route names', async () => {
+  it('are sent over TLS, from the file that the route names', async () => {
     hop = await nextHop({ ...authenticating, tls: ca.server('IP:127.0.0.1') });
     send = await runningSend([]);
     await send.stop();
@@ -228,7 +228,7 @@ describe('credentials of a route', () => {
     assert.equal(Buffer.from(auth.slice(11), 'base64').toString(), '\0gate\0geheim');
   });
 
-  it('are never given in clear, unless the route says `none`', async () => {
+  it('are never sent unencrypted, unless the route says `none`', async () => {
     hop = await nextHop(authenticating);
     send = await runningSend([]);
     await send.stop();

@@ -7,7 +7,7 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
 
-it('a mail that the disk does not give for a moment waits; it is not held as damaged', async () => {
+it('a message that is temporarily unreadable is deferred, not put on hold as damaged', async () => {
   let path = '';
   const greeting = (): string => {
     rmSync(path, { recursive: true, force: true });

@@ -31,8 +31,8 @@ afterEach(async () => {
   hop = null;
 });
 
-describe('mails of 50 MB', () => {
-  it('go out with flat memory', async () => {
+describe('messages of 50 MB', () => {
+  it('are sent with constant memory', async () => {
     const sink = await smtpSink();
     folder = sendFolder();
     const line = `${'x'.repeat(76)}\r\n`;
@@ -50,12 +50,12 @@ describe('mails of 50 MB', () => {
     await queueLarge(50);
     const grown = child.peakBytes() - before;
     await sink.stop();
-    // 200 MB of mail at once; what is not collected yet counts, so the figure is some 65 MB (must: 150).
+    // 200 MB of mail at once. Uncollected garbage counts, so about 65 MB is typical (the requirement is 150).
     assert.ok(grown < 100 * MB, `grew by ${Math.round(grown / MB)} MB`);
   });
 });
 
-describe('10,000 deferred mails', () => {
+describe('10,000 deferred messages', () => {
   it('stay queued across a restart, and do not block a new message', async () => {
     const counting = await nextHop();
     hop = counting;
@@ -95,7 +95,7 @@ describe('10,000 deferred mails', () => {
 });
 
 describe('the journal of a busy sender', () => {
-  it('is written anew when it is stale, and forgets nothing that waits', async () => {
+  it('is compacted when it is stale, and keeps every waiting message', async () => {
     hop = await nextHop({
       on: (line) => (line.startsWith('RCPT TO:<later@') ? '451 4.7.1 later' : undefined),
     });

@@ -56,14 +56,14 @@ const said = ({ answers }: Delivered): string[] => answers.map(({ outcome, text 
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
-    it('knows what is offered', async () => {
+    it('knows the advertised extensions', async () => {
       await connected({ ehlo });
       assert.equal(session.offered('DSN'), ehlo.includes('DSN') ? '' : null);
       assert.equal(session.offered('SIZE'), ehlo.includes('DSN') ? '1234' : null);
       assert.equal(session.offered('AUTH'), ehlo.includes('DSN') ? null : 'LOGIN');
     });
 
-    it('adds the parameters of each recipient, for one mail only', async () => {
+    it("adds each recipient's parameters, for one message only", async () => {
       await connected({ ehlo });
       await sent(' RET=HDRS', [' NOTIFY=NEVER', '']);
       await sent();
@@ -82,7 +82,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       assert.equal(hop.mails.length, 2);
     });
 
-    it('gives everybody the answer to a refused MAIL, whatever is said to RCPT and DATA', async () => {
+    it('gives every recipient the reply to a rejected MAIL, whatever the replies to RCPT and DATA', async () => {
       const refusals = [
         [POSTFIX, '452 4.3.1 Insufficient system storage', 'later'],
         [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'later'],
@@ -100,7 +100,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       assert.equal(hop.sessions, 1);
     });
 
-    it('does so when the server closes behind its refusal, or takes DATA all the same', async () => {
+    it('does the same if the server closes after its rejection, or still accepts DATA', async () => {
       await connected({
         ehlo,
         on: (line) => {
@@ -122,7 +122,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       assert.equal(hop.mails.length, 0);
     });
 
-    it('keeps the refusal of a recipient when the content is refused later', async () => {
+    it("keeps a recipient's rejection if the content is rejected later", async () => {
       await connected({
         ehlo,
         on: (line) => (line.startsWith('RCPT TO:<b@') ? '550-5.1.1 no b\r\n550 5.1.1 here' : undefined),
@@ -135,7 +135,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       ]);
     });
 
-    it('goes on after all recipients were refused, also when DATA is taken then', async () => {
+    it('continues after all recipients were rejected, even if DATA is then accepted', async () => {
       for (const data of [undefined, '354 go on']) {
         await connected({
           ehlo,
@@ -150,7 +150,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       }
     });
 
-    it('says what it knows when the connection breaks', async () => {
+    it('reports what it knows when the connection drops', async () => {
       await connected({ ehlo, body: () => 'drop' });
       const delivered = await sent();
       assert.deepEqual(
@@ -160,7 +160,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       assert.equal(delivered.end, 'lost');
     });
 
-    it('takes 421 for the end of the session, in whatever place', async () => {
+    it('treats 421 as the end of the session at any point', async () => {
       const closing = '421 4.4.2 mx.example Error: timeout exceeded';
       for (const verb of ['MAIL', 'RCPT', 'DATA', 'body']) {
         await connected({
@@ -176,7 +176,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       }
     });
 
-    it('sends no more of a mail that is refused in its middle, and never its final dot', async () => {
+    it('stops sending a message that is rejected midway, and never sends its final dot', async () => {
       await connected({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
       const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
       assert.deepEqual(said(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
@@ -187,14 +187,14 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
 }
 
 describe('a server on port 465', () => {
-  it('is spoken to in TLS from the start', async () => {
+  it('gets implicit TLS', async () => {
     const ca = testCa();
     hop = await nextHop({ tlsAtOnce: ca.server('IP:127.0.0.1') });
     for (const tls of ['never', 'offered', 'demanded'] as const) {
       session = await openSession({
         socket: connect(hop.port, '127.0.0.1'),
         hostname: '127.0.0.1',
-        port: 465, // As the route has it; the server of the test listens elsewhere.
+        port: 465, // The route's port; the test server listens on another.
         ownName: 'me.example',
         tls,
         tlsOptions: { ca: ca.pem },
@@ -208,8 +208,8 @@ describe('a server on port 465', () => {
   });
 });
 
-describe('a server that does not know EHLO', () => {
-  it('is greeted with HELO, and gets its mail command by command', async () => {
+describe('a server that does not support EHLO', () => {
+  it('is greeted with HELO, and gets its message without pipelining', async () => {
     for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
       await connected({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
       assert.equal(session.offered('PIPELINING'), null);

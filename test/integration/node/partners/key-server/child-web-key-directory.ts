@@ -1,6 +1,6 @@
 /**
- * GnuPG and a key server in a network of their own (wkd.test.ts), where names, the resolver and the authorities that the
- * system trusts are the test's. Ends with 0 when everything was as it should be.
+ * Runs GnuPG and a key server in their own network namespace (wkd.test.ts), where the test controls the names, the
+ * resolver and the system's trusted CAs. Exits with 0 on success.
  */
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
@@ -54,7 +54,7 @@ for (const [from, to] of [
 ] as const)
   execFileSync('mount', ['--bind', at(from), to]);
 
-/** Without a host `openpgpkey.` GnuPG asks for a SRV record first: this resolver knows none (RFC 1035 §4.1.1, NXDOMAIN). */
+/** Without an `openpgpkey.` host, GnuPG first looks up an SRV record. This resolver has none (RFC 1035 §4.1.1, NXDOMAIN). */
 const resolver = createSocket('udp4', (question, { port, address }) => {
   const answer = Buffer.from(question);
   answer.writeUInt16BE(0x8183, 2);

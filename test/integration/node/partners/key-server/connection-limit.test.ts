@@ -1,4 +1,4 @@
-/** One network cannot take all connections of the key server: real connections from the loopback, with TLS and without. */
+/** One network cannot use up all connections of the key server. Uses real loopback connections, with and without TLS. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ const request = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });
 
 for (const certificate of [null, { cert: pem, key: pem }]) {
-  it(`keeps 50 connections of one network, ${certificate ? 'with' : 'without'} TLS`, async (t) => {
+  it(`allows 50 connections from one network, ${certificate ? 'with' : 'without'} TLS`, async (t) => {
     const server = await runningKeyServer(NO_KEYS, { certificate });
     t.after(() => server.stop());
     const port = Number(new URL(server.url).port);
@@ -33,7 +33,7 @@ for (const certificate of [null, { cert: pem, key: pem }]) {
     if (!refused.closed) await once(refused, 'close');
     assert.equal(open.filter((socket) => socket.closed).length, 1);
 
-    // One that ends makes room.
+    // Closing one frees a slot.
     const [first] = open as [Socket];
     first.destroy();
     const isServed = (): Promise<boolean> =>

@@ -1,4 +1,4 @@
-/** The key server by HKP, asked by the real GnuPG. */
+/** The HKP key server, queried by the real GnuPG. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
@@ -28,7 +28,7 @@ after(async () => {
   await people?.gateway.stop();
 });
 
-/** The server answers in this process: it must not stand still meanwhile. */
+/** Asynchronous, because the server runs in this process and must keep responding. */
 function gpg(...args: string[]): Promise<{ code: number; output: string }> {
   const all = [
     '--homedir',
@@ -51,7 +51,7 @@ const fingerprint = (): string => {
   return openPgp?.fingerprint.toUpperCase() ?? assert.fail();
 };
 
-describe('the key server by HKP', () => {
+describe('the HKP key server', () => {
   it('gives GnuPG the key of an exact address', async () => {
     const { output } = await gpg('--search-keys', ALICE);
     assert.match(output, /Alice Adams <alice@example\.org>/);
@@ -68,7 +68,7 @@ describe('the key server by HKP', () => {
     assert.match((await gpg('--refresh-keys')).output, /unchanged: 1/);
   });
 
-  it('finds nobody by a part of a name or address, nor who has no key', async () => {
+  it('finds nothing for a partial name or address, or for a user without a key', async () => {
     for (const search of [
       'alice',
       'example.org',
@@ -83,7 +83,7 @@ describe('the key server by HKP', () => {
     }
   });
 
-  it('takes no keys', async () => {
+  it('accepts no uploads', async () => {
     const { code, output } = await gpg('--send-keys', fingerprint());
     assert.notEqual(code, 0);
     assert.match(output, /sending failed|send failed/);

@@ -1,5 +1,6 @@
 /**
- * Which keys strangers get, over the real log.
+ * Which keys the public can get, with the real log.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -34,7 +35,7 @@ const get = (address: string) => people.keys.ofAddress({ address });
 const now = () => meta({ atMs: nowMs });
 
 describe('published keys', () => {
-  it('are what partners encrypt to, and what the person signs with', async () => {
+  it('are those that external users encrypt to, and those that the user signs with', async () => {
     const alice = (await get('Alice@Example.org')) ?? assert.fail();
     assert.deepEqual([alice.address, alice.name], [ALICE, 'Alice Adams']);
     const { smime } = people.models.people.person(ALICE) ?? assert.fail();
@@ -60,7 +61,7 @@ describe('published keys', () => {
     );
   });
 
-  it('are of nobody else: not of strangers, not of other spellings, not of a mail domain that is not ours', async () => {
+  it('are not found for external users, other spellings, or a mail domain that is not ours', async () => {
     for (const address of [
       'no@example.org',
       'alice',
@@ -79,13 +80,13 @@ describe('published keys', () => {
     );
   });
 
-  it('stand on a page that looks like the company whose host name it has', async () => {
+  it('appear on a page with the branding of the company whose host name it has', async () => {
     const lookAt = (host: string) => people.keys.branding({ host, language: 'de' });
     assert.equal((await lookAt('Keys.Example.org'))?.organisation, 'example.org');
     for (const host of ['127.0.0.1', 'example.net', 'org', '']) assert.equal(await lookAt(host), null, host);
   });
 
-  it('name only those addresses that are published with the key', async () => {
+  it('list only the addresses that are published with the key', async () => {
     const userIDs = [{ name: 'Alice', email: ALICE }, { email: 'alice@home.example' }, { name: 'Alice' }];
     const { publicKey } = await generateKey({ userIDs, format: 'object' });
     const whole = publicKey.write();
@@ -99,7 +100,7 @@ describe('published keys', () => {
     );
   });
 
-  it('that are revoked are given to who asks for that very key, when the key says so itself', async () => {
+  it('that are revoked are returned on a request for that exact key, if the key carries its revocation', async () => {
     const userIDs = [{ email: 'dora@example.org' }];
     const made = await generateKey({ userIDs, format: 'object' });
     const { revocationCertificate } = made;
@@ -137,7 +138,7 @@ describe('published keys', () => {
     assert.equal(await get('dora@example.org'), null);
   });
 
-  it('are of no domain whose keys an operator does not publish', async () => {
+  it('exclude domains whose keys an operator has not published', async () => {
     const { ledger } = people.gateway.ports;
     const { fingerprints } = (await get(ALICE))?.openPgp ?? assert.fail();
     for (const published of [false, true]) {
@@ -150,13 +151,13 @@ describe('published keys', () => {
     }
   });
 
-  it('end with the certificate and with the key', async () => {
+  it('expire with the certificate and with the key', async () => {
     nowMs += 3 * YEAR_MS;
     assert.equal(await get(ALICE), null);
     nowMs -= 3 * YEAR_MS;
   });
 
-  it('are gone when a certificate is revoked, and when a person has left', async () => {
+  it('disappear when a certificate is revoked or a user has left', async () => {
     const { smime } = people.models.people.person(BERT) ?? assert.fail();
     await revokeCertificate(
       people.gateway.ports,

@@ -1,11 +1,11 @@
-/** The key server as a Web Key Directory, asked by the real GnuPG over TLS (child-web-key-directory.ts). */
+/** The key server as a Web Key Directory, queried by the real GnuPG over TLS (child-web-key-directory.ts). */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { it } from 'node:test';
 
 /**
- * GnuPG asks port 443 of names that DNS knows, and believes the authorities of the system: so it gets a network and mounts of
- * its own, where these are the test's. Root needs no namespace of users for it.
+ * GnuPG connects to port 443 of names in DNS and trusts the system's CAs, so it gets its own network and mount
+ * namespaces, in which the test controls both. Root needs no user namespace for that.
  */
 const OWN_PLACE = [
   ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),

@@ -1,7 +1,4 @@
-/**
- * Whatever is uploaded arrives: any number, size and order of files and fields, octet by octet, however the network
- * cuts the form into pieces.
- */
+/** Every upload arrives byte for byte: any number, size and order of files and fields, however the network fragments the form. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -79,7 +76,7 @@ function formOf(parts: readonly Part[]): Buffer {
   return Buffer.concat([...pieces, Buffer.from('--edge--\r\n')]);
 }
 
-/** Sends it in pieces of these sizes, over and over; gives the status and the page. */
+/** Sends it in chunks that cycle through these sizes, and returns the status and the page. */
 function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: number; page: string }> {
   return new Promise((resolve, reject) => {
     const headers = {
@@ -147,18 +144,18 @@ const octets = (length: number, seed: number): Buffer =>
   Buffer.from(Uint8Array.from({ length }, (_, i) => (i * 31 + seed * 7 + (i >> 8)) & 255));
 
 describe('an upload', () => {
-  it('brings three small text files that come in one piece of the network', async () => {
+  it('delivers three small text files that arrive in one chunk', async () => {
     const texts = ['one', 'two and more', 'the third'].map((text, i) => file(`${i}.txt`, Buffer.from(text)));
     await arrives([TOKEN, SUBMISSION, field('message', 'See them.'), ...texts], [65_536]);
   });
 
-  it('brings files that come before the fields, and the text stands first all the same', async () => {
+  it('delivers files that precede the fields, and still puts the text first', async () => {
     const files = [file('a.bin', octets(100_000, 1)), file('b.bin', octets(10, 2))];
     await arrives([...files, field('message', 'Behind.'), TOKEN, SUBMISSION], [16_384]);
     await arrives([TOKEN, files[0]!, SUBMISSION, field('message', 'Between.'), files[1]!], [1000]);
   });
 
-  it('brings whatever is sent', async () => {
+  it('delivers whatever is sent', async () => {
     const size = fc.oneof(
       fc.constantFrom(0, 1, 56, 57, 58, 65_535, 65_536, 65_537),
       fc.integer({ min: 0, max: 3000 }),
@@ -180,7 +177,7 @@ describe('an upload', () => {
       fc.record({ name, size, seed: fc.nat(250) }).map((f) => file(f.name, octets(f.size, f.seed))),
       { maxLength: FILES_MAX },
     );
-    // An input without a file, as every browser sends it.
+    // A file input without a file, as every browser sends it.
     const empty = fc.array(fc.constant(file('', Buffer.alloc(0))), { maxLength: 2 });
     const form = fc.tuple(files, empty, fc.boolean()).chain(([some, none, isShuffled]) => {
       const parts = [TOKEN, SUBMISSION, field('message', 'Grüße.'), ...some, ...none];
@@ -190,7 +187,7 @@ describe('an upload', () => {
     await fc.assert(fc.asyncProperty(form, pieces, arrives), { seed: 1, numRuns: 60 });
   });
 
-  it('gives a file without a name one', async () => {
+  it('gives a name to a file that has none', async () => {
     submissions = [];
     const nameless = file('', Buffer.from('content'));
     const { status } = await post(formOf([TOKEN, SUBMISSION, field('message', ''), nameless]), [65_536]);
@@ -198,7 +195,7 @@ describe('an upload', () => {
     assert.deepEqual((await arrived()).files, [['file', Buffer.from('content')]]);
   });
 
-  it('is another answer with another content, and the same one with the same', async () => {
+  it('counts as a new reply if the content differs, and as the same reply otherwise', async () => {
     const contents: string[] = [];
     for (const text of ['first', 'first', 'first, and more']) {
       submissions = [];
@@ -210,7 +207,7 @@ describe('an upload', () => {
     assert.notEqual(contents[1], contents[2]);
   });
 
-  it('that is refused gives the text back, with the right reason, wherever the text stands', async () => {
+  it('that is rejected returns the text with the right reason, wherever the text is in the form', async () => {
     const long = `Begin ${'word '.repeat(60_000)}end`;
     const cases: [Part[], RegExp, string][] = [
       [[field('message', long)], /Your text is too long\. You can send up to 262,144/, long],

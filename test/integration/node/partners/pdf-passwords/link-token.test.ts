@@ -1,4 +1,4 @@
-/** Links of PDF mails: bound, sealed, with an end. */
+/** The links in PDF messages are bound to a purpose, encrypted, and expire. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { openLink, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
@@ -22,7 +22,7 @@ const link = {
 };
 
 describe('a link', () => {
-  it('comes back as it was, and shows nothing', async () => {
+  it('survives a round trip, and reveals nothing', async () => {
     const token = await sealLink(gateway.ports.keys, 'pdf-reply', link);
     assert.match(token, /^[\w-]+$/);
     const bytes = Buffer.from(token, 'base64url').toString('latin1');
@@ -30,7 +30,7 @@ describe('a link', () => {
     const opened = await openLink(gateway.ports.keys, 'pdf-reply', token, AT);
     assert.deepEqual(opened, { link: { v: 1, ...link }, expired: false });
   });
-  it('is told to be expired, and is nothing when it is forged, changed, or for something else', async () => {
+  it('is reported as expired, and is invalid if it is forged, modified or for another purpose', async () => {
     const { keys } = gateway.ports;
     const token = await sealLink(keys, 'pdf-reply', link);
     const changed = `${token.slice(0, 40)}${token[40] === 'A' ? 'B' : 'A'}${token.slice(41)}`;

@@ -1,4 +1,4 @@
-/** Passwords of pairs over the real log and the real `keys` process. */
+/** Passwords of sender-recipient pairs, with the real log and the real `keys` process. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
@@ -47,14 +47,14 @@ const clear = (pair: PairName, version: number): Promise<string> =>
   pdfKeys.pdfPassword({ stream: pdfPairStream(pair.sender, pair.recipient), version });
 
 describe('the password of a new pair', () => {
-  it('is made once, when several gateways send to the partner at the same moment', async () => {
+  it('is generated once if several gateways send to the recipient at the same time', async () => {
     const pair = newPair();
     const versions = await Promise.all([1, 2, 3, 4].map((n) => made(pair, `gw${n}.1.mail`)));
     assert.deepEqual(versions, [1, 1, 1, 1]);
     assert.match(await clear(pair, 1), /^\d{25}$/);
   });
 
-  it('stays when the mail that made it is processed again', async () => {
+  it('is kept when the message that created it is processed again', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.retaken');
     const before = await clear(pair, 1);
@@ -63,7 +63,7 @@ describe('the password of a new pair', () => {
     assert.equal(await clear(pair, 1), before);
   });
 
-  it('waits without a quorum, while a known pair goes on', async () => {
+  it('waits without a quorum, while a known pair continues', async () => {
     const cut: PairPorts = {
       keys: gateway.ports.keys,
       ledger: {
@@ -79,7 +79,7 @@ describe('the password of a new pair', () => {
     await assert.rejects(made(newPair(), 'gw.1.new', cut), { code: 'no-quorum' });
   });
 
-  it('is found again when the answer of the log was lost', async () => {
+  it("is found again if the log's response was lost", async () => {
     const pair = newPair();
     let lost = 0;
     const forgetful: PairPorts = {
@@ -99,7 +99,7 @@ describe('the password of a new pair', () => {
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
   });
 
-  it('is another one after it was voided, also for the same mail; the old one is kept', async () => {
+  it('is replaced after it was voided, even for the same message, and the old one is kept', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.again');
     const old = await clear(pair, 1);
@@ -112,9 +112,9 @@ describe('the password of a new pair', () => {
   });
 });
 
-describe('a password that a person gives', () => {
+describe('a password that a user supplies', () => {
   const given = { password: 'Über den Wölken 7', origin: 'stated', spoolId: 'gw.1.stated' } as const;
-  it('replaces the made one, once for one mail', async () => {
+  it('replaces the generated one, once per message', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.first');
     for (let run = 0; run < 2; run++) {
@@ -125,7 +125,7 @@ describe('a password that a person gives', () => {
     assert.equal(state.version, 2);
     assert.equal(await clear(pair, currentPassword(state, AT)?.version ?? 0), given.password);
   });
-  it('is refused when it breaks the rules', async () => {
+  it('is rejected if it breaks the rules', async () => {
     const weak = { ...given, password: 'short' };
     const refused = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, newPair(), weak, meta());
     assert.deepEqual(refused, { kind: 'refused', refusal: 'too-short' });
@@ -133,7 +133,7 @@ describe('a password that a person gives', () => {
 });
 
 describe('the keys process', () => {
-  it('shows a password to an operator only behind a recorded reason, and only at once', async () => {
+  it('shows a password to an operator only immediately after a reason is recorded', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.shown');
     const stream = pdfPairStream(pair.sender, pair.recipient);
@@ -156,12 +156,12 @@ describe('the keys process', () => {
     await assert.rejects(show(await look('long ago', Date.now() - 3_600_000)), { code: 'malformed' });
   });
 
-  it('does not give a password away on the socket of the others', async () => {
+  it('does not reveal a password on the socket for other processes', async () => {
     const { keys } = gateway.ports;
     assert.ok(!('pdfPassword' in keys));
   });
 
-  it('opens a secret in its own event only', async () => {
+  it('decrypts a secret only in its own event', async () => {
     const [one, two] = [newPair(), newPair()];
     await made(one, 'gw.1.one');
     await assert.rejects(clear(two, 1), { code: 'no-such-key' });
@@ -180,7 +180,7 @@ describe('the keys process', () => {
 describe('a login', () => {
   const attempt = (pair: PairName, password: string, atMs = AT) =>
     logIn(gateway.ports, pair, { password, writtenAt: 0 }, meta({ atMs, actor: 'portal' }));
-  it('is compared inside keys, as the password came by telephone', async () => {
+  it('is compared inside keys, tolerating how a password is passed on by telephone', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.login');
     const password = await clear(pair, 1);
@@ -191,7 +191,7 @@ describe('a login', () => {
     assert.deepEqual(await attempt(pair, `${password}x`), { kind: 'wrong' });
     assert.deepEqual(await attempt(newPair(), password), { kind: 'wrong' });
   });
-  it('waits longer with every wrong password, also when all come at the same moment', async () => {
+  it('is delayed longer with every wrong password, even if all arrive at once', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.guess');
     const guesses = await Promise.all(Array.from({ length: 8 }, (_, n) => attempt(pair, `guess ${n}`)));

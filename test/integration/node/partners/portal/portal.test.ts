@@ -1,6 +1,6 @@
 /**
- * The portal's pages and forms over HTTP. The desk is a stand-in here, so that each of its answers can be had at will;
- * the real one is in test/system/gateway/portal-story.test.ts.
+ * The portal's pages and forms over HTTP. The back end is a stub, so that each of its responses can be forced;
+ * test/system/gateway/portal-story.test.ts uses the real one.
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -89,7 +89,7 @@ function answerForm(message: string, files: readonly [string, Uint8Array][] = []
 }
 
 describe('the portal', () => {
-  it('asks for the password, in the language and with the look that the desk names', async () => {
+  it('asks for the password, in the language and branding that the back end specifies', async () => {
     const answer = await get('answer/link');
     const page = await answer.text();
     assert.equal(answer.status, 200);
@@ -101,7 +101,7 @@ describe('the portal', () => {
     assert.match(css, /--on-brand:#000/, 'readable on yellow');
   });
 
-  it('lets in by the desk only, and sends no session for a wrong password', async () => {
+  it('signs in only through the back end, and sends no session for a wrong password', async () => {
     signedIn = { kind: 'wrong' };
     const wrong = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(wrong.status, 403);
@@ -120,7 +120,7 @@ describe('the portal', () => {
     );
   });
 
-  it('every page behind the sign-in is closed without a session, and to a session that has ended', async () => {
+  it('denies every signed-in page without a session, or with one that has ended', async () => {
     const routes: [string, string][] = [
       ['GET', 'reply'],
       ['POST', 'reply'],
@@ -148,7 +148,7 @@ describe('the portal', () => {
     assert.equal(submissions.length, 0);
   });
 
-  it('refuses posts from another site, and forms whose token is not of this session', async () => {
+  it('rejects cross-site posts, and forms whose token belongs to another session', async () => {
     const foreign = await post('reply', answerForm('x'), { ...session, 'sec-fetch-site': 'cross-site' });
     assert.equal(foreign.status, 403);
     const form = answerForm('mein Text');
@@ -162,13 +162,13 @@ describe('the portal', () => {
     assert.deepEqual(readdirSync(join(portal.folder, 'incoming')), []);
   });
 
-  it('shows what strangers wrote as text', async () => {
+  it('escapes untrusted text', async () => {
     const page = await (await get('reply', session.cookie)).text();
     assert.match(page, /&lt;script&gt;alert\(1\)&lt;\/script&gt;/);
     assert.equal(page.includes('<script>alert'), false);
   });
 
-  it('takes an answer with files as one sealed mail, and asks the desk to send it', async () => {
+  it('accepts a reply with files as one sealed message, and asks the back end to send it', async () => {
     const photo = Buffer.alloc(90_000, 7);
     const form = answerForm('Hier ist das Foto.', [['Foto.jpg', photo]]);
     const answer = await post('reply', form, session);
@@ -190,7 +190,7 @@ describe('the portal', () => {
     file.close();
   });
 
-  it('says what is wrong with an answer, keeps its text, and leaves nothing behind', async () => {
+  it('says what is wrong with a reply, keeps its text, and leaves nothing behind', async () => {
     const cases: [FormData, RegExp][] = [
       [answerForm(' \n'), /fügen Sie eine Datei hinzu/],
       [
@@ -225,14 +225,14 @@ describe('the portal', () => {
     assert.deepEqual(readdirSync(join(portal.folder, 'incoming')), []);
   });
 
-  it('takes an answer without a file, as a browser without JavaScript sends it', async () => {
+  it('accepts a reply without a file, as a browser without JavaScript sends it', async () => {
     const form = answerForm('Nur Text');
     form.append('file', new Blob([]), '');
     assert.equal((await post('reply', form, session)).status, 303);
     assert.equal(submissions[0]?.attachments, 0);
   });
 
-  it('lets a partner who was invited choose a password', async () => {
+  it('lets an invited user choose a password', async () => {
     opened = { ...opening, kind: 'invitation' } as LinkState;
     assert.match(await (await get('register/link')).text(), /doctor@clinic\.example/);
     const send = (password: string, again: string): Promise<Response> =>
@@ -245,7 +245,7 @@ describe('the portal', () => {
     assert.equal((await get('register/link')).status, 404, 'a link from a PDF is no invitation');
   });
 
-  it('speaks the chosen language from then on, and only leads to its own pages', async () => {
+  it('remembers the chosen language, and redirects only to its own pages', async () => {
     const answer = await post('language', new URLSearchParams({ language: 'fr', here: 'answer/link' }));
     assert.equal(answer.headers.get('location'), './answer/link');
     const cookie = (answer.headers.get('set-cookie') ?? '').split(';')[0]!;
@@ -256,7 +256,7 @@ describe('the portal', () => {
     }
   });
 
-  it('tells an expired link from an unknown one, and a desk that is away from both', async () => {
+  it('distinguishes an expired link, an unknown link and an unavailable back end', async () => {
     opened = { kind: 'expired', branding: look, language: 'en' };
     assert.equal((await get('answer/link')).status, 410);
     opened = { kind: 'unknown' };

@@ -1,5 +1,6 @@
 /**
- * Webmail accounts over the real log and the real `keys` process: opened, their passwords set anew, closed, opened again.
+ * Webmail accounts with the real log and the real `keys` process: creating, resetting passwords, closing and reopening.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -59,7 +60,7 @@ const opens = async (address: string, password: string): Promise<Buffer | null> 
 };
 
 describe('a webmail account', () => {
-  it('is one, when two gateways open it at the same moment', async () => {
+  it('is created once if two gateways create it at the same time', async () => {
     const both = await Promise.all([
       opened('two@client.example', 'gw1.1.a'),
       opened('two@client.example', 'gw2.1.b'),
@@ -68,7 +69,7 @@ describe('a webmail account', () => {
     assert.equal((await now('two@client.example')).version, 1);
   });
 
-  it('gets another password, which is shown once, and the same key', async () => {
+  it('gets a new password, which is shown once, and keeps its key', async () => {
     const address = 'mia@client.example';
     const { password: version } = await opened(address);
     const first = await pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version });
@@ -79,7 +80,7 @@ describe('a webmail account', () => {
     assert.deepEqual(await opens(address, reset.password), key);
   });
 
-  it('gets one password for one request, however often it is sent', async () => {
+  it('gets one password per request, however often that is sent', async () => {
     const address = 'once@client.example';
     await opened(address);
     const request = by();
@@ -88,7 +89,7 @@ describe('a webmail account', () => {
     assert.equal((await now(address)).version, 2);
   });
 
-  it('is closed, and opened again with the same key', async () => {
+  it('is closed, and reopened with the same key', async () => {
     const address = 'back@client.example';
     const { publicKey } = await opened(address);
     assert.deepEqual(await reopenAccount(gateway.ports, address, FORM, by()), {
@@ -108,7 +109,7 @@ describe('a webmail account', () => {
     assert.deepEqual([history[1]?.actor, history[1]?.reason], ['operator/olga', 'she called']);
   });
 
-  it('is another one after it was closed, when the same mail is processed again', async () => {
+  it('is created afresh if the same message is processed again after it was closed', async () => {
     const address = 'next@client.example';
     const { publicKey } = await opened(address);
     await closeAccount(gateway.ports, address, by());
@@ -124,7 +125,7 @@ describe('a webmail account', () => {
     assert.deepEqual(rows.map(({ state }) => state).sort(), ['closed', 'told', 'told']);
   });
 
-  it('that nobody has cannot be changed', async () => {
+  it('that does not exist cannot be changed', async () => {
     const refused = { kind: 'refused', refusal: 'unknown' };
     assert.deepEqual(await resetAccount(gateway.ports, 'nobody@client.example', FORM, by()), refused);
     assert.deepEqual(await reopenAccount(gateway.ports, 'nobody@client.example', FORM, by()), refused);

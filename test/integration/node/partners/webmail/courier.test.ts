@@ -1,4 +1,7 @@
-/** What partners write comes to the gateway once, whoever ends in between; servers that are ill are told and hold up nobody. */
+/**
+ * What external users write reaches the gateway exactly once, whichever side crashes. Failing servers are reported and
+ * block nobody.
+ */
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, it } from 'node:test';
@@ -27,7 +30,7 @@ const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
 const problem = (name: string) => gateway.state().servers.find((one) => one.name === name)?.problem ?? null;
 
 describe('the courier', () => {
-  it('pairs, tells the settings, and brings a post; the partner hears of it before the mail line has it', async () => {
+  it('pairs, sends the settings, and fetches a post, which the author hears of before the pipeline has it', async () => {
     gateway.follow(await server.wayAs('dmz'));
     await soon(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
@@ -39,7 +42,7 @@ describe('the courier', () => {
     await soon(() => server.posts.list().length === 0 && gateway.posts().length === 0);
   });
 
-  it('brings it once when courier and server end at any step', async () => {
+  it('fetches it once if the courier and the server crash at any step', async () => {
     gateway.follow(await server.wayAs('dmz'));
     for (let step = 0; step < 4; step++) {
       const name = `a.${step}`;
@@ -59,7 +62,7 @@ describe('the courier', () => {
     }
   });
 
-  it('leaves what cannot be taken on the gateway, tells it, and goes on with the others', async () => {
+  it('keeps an unacceptable post on the gateway, reports it, and continues with the others', async () => {
     gateway.follow(await server.wayAs('dmz'));
     server.write('a.bad', 'nonsense');
     await soon(() => gateway.posts().includes('a.bad.sgf'));
@@ -71,7 +74,7 @@ describe('the courier', () => {
     assert.ok(gateway.posts().includes('a.bad.sgf.refused'));
   });
 
-  it('of one gateway leaves to another what that one has fetched', async () => {
+  it('of one gateway leaves alone what another has fetched', async () => {
     const identity = await makeTlsIdentity('both', Date.now());
     const way = await server.wayAs('dmz', identity);
     const other = await testCourier(undefined, 'two');
@@ -90,7 +93,7 @@ describe('the courier', () => {
   });
 });
 
-describe('a webmail server that is ill', () => {
+describe('a failing webmail server', () => {
   let mute: Server;
   let mutePort: number;
   beforeEach(async () => {
@@ -100,7 +103,7 @@ describe('a webmail server that is ill', () => {
   });
   afterEach(() => void mute.close());
 
-  it('holds up no other one, be it silent or another server', async () => {
+  it('blocks no other server, whether it is silent or an impostor', async () => {
     const way = await server.wayAs('well');
     const stranger = { ...way, name: 'stranger', fingerprint: '0'.repeat(64) };
     gateway.follow(way, { ...way, name: 'mute', port: mutePort }, stranger);
@@ -111,7 +114,7 @@ describe('a webmail server that is ill', () => {
     assert.equal(problem('well'), null);
   });
 
-  it('is told when it has forgotten the gateways, and when it comes back', async () => {
+  it('is reported when it has forgotten the gateways, and when it recovers', async () => {
     const way = await server.wayAs('dmz');
     gateway.follow({ ...way, secret: 'x'.repeat(43) });
     await soon(() => problem('dmz')?.kind === 'unknown');

@@ -1,4 +1,4 @@
-/** Mails on the line from a gateway to a webmail server, also such as break off, come again, or are none. */
+/** Message transfer from a gateway to a webmail server, including interrupted, repeated and invalid transfers. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -80,8 +80,8 @@ async function sizeOf(name: string): Promise<number | null> {
   return row && statSync(server.store.fileOf(MAILBOX, row)).size;
 }
 
-describe('a mail for a mailbox', () => {
-  it('of 50 MB is kept whole, and once when it comes again', async () => {
+describe('a message for a mailbox', () => {
+  it('of 50 MB is stored in full, and only once if it is sent again', async () => {
     const mail = framed(deliveryOf('m.large'), randomBytes(LARGE_BYTES));
     const to = await link();
     assert.equal(
@@ -94,7 +94,7 @@ describe('a mail for a mailbox', () => {
     assert.ok(to.offer.sizeBytesMax > LARGE_BYTES, 'a larger one than it takes is refused before it is sent');
   });
 
-  it('whose line is cut is not there, and is when it comes again', async () => {
+  it('is not stored if the connection drops, and is stored when it is sent again', async () => {
     const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
     const first = await link();
     const half = Readable.from(
@@ -110,7 +110,7 @@ describe('a mail for a mailbox', () => {
     assert.equal(await sizeOf('m.1'), 3 * 1024 * 1024);
   });
 
-  it('that cannot be read to its end is known as damaged, not as one whose line was cut', async () => {
+  it('that cannot be read to its end is reported as damaged, not as a dropped connection', async () => {
     const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
     const damaged = Readable.from(
       (function* () {
@@ -142,7 +142,7 @@ describe('a mail for a mailbox', () => {
     );
   });
 
-  it('is told to be unread when its reader has got another key meanwhile, and no letter of that one goes', async () => {
+  it('is reported as unread if its recipient has a new key by then, and no message under that key is removed', async () => {
     const unreadable: string[] = [];
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
     const anew = recordOf(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
@@ -158,7 +158,7 @@ describe('a mail for a mailbox', () => {
     );
   });
 
-  it('is given to no other server, and taken from no other gateway', async () => {
+  it('is sent to no other server, and accepted from no other gateway', async () => {
     await assert.rejects(
       link({ ...way, fingerprint: '0'.repeat(64) }),
       /a different server answers at this address/,
@@ -169,7 +169,7 @@ describe('a mail for a mailbox', () => {
     assert.equal(await deliver(stranger, mail, mail.length), 'later 4.7.0');
   });
 
-  it('is refused when it is none, and the server goes on', async () => {
+  it('is rejected if it is invalid, and the server continues', async () => {
     const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), framed({ v: 2 }, Buffer.alloc(9))];
     for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^later/);
     const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
@@ -179,8 +179,8 @@ describe('a mail for a mailbox', () => {
   });
 });
 
-describe('what a gateway says of a mail', () => {
-  it('is read whole, however the network cuts it', async () => {
+describe('the metadata that a gateway sends with a message', () => {
+  it('is read in full, however the network fragments it', async () => {
     const sealed = randomBytes(300);
     const mail = framed(deliveryOf('m.1'), sealed);
     await fc.assert(
@@ -197,7 +197,7 @@ describe('what a gateway says of a mail', () => {
     );
   });
 
-  it('never is what it is not', async () => {
+  it('is never misread as something else', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), (bytes) =>
         assert.rejects(

@@ -1,4 +1,4 @@
-/** Tries at passwords are counted by account and network, over a restart and on two servers. */
+/** Password attempts are counted by account and by network, across a restart and on two servers. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const path = (): string => join(folder, `${count++}.json`);
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('failed sign-ins', () => {
-  it('make an account wait after five, at most five minutes, from whatever network', () => {
+  it('delay an account after five, by at most five minutes, from any network', () => {
     const failed = failedSignIns(path());
     const waits = Array.from({ length: 6 }, (_, i) => failed.attempt('mia', `net${i}`, NOW + i));
     assert.deepEqual(waits.slice(0, 5), [0, 0, 0, 0, 0]);
@@ -32,7 +32,7 @@ describe('failed sign-ins', () => {
     failed.close();
   });
 
-  it('make a network wait that tries many accounts, also when one of them is its own', () => {
+  it('delay a network that tries many accounts, even if it owns one of them', () => {
     const failed = failedSignIns(path());
     for (let i = 0; i < 20; i++) {
       assert.equal(failed.attempt(`account${i}`, 'net', NOW + i), 0);
@@ -44,7 +44,7 @@ describe('failed sign-ins', () => {
     failed.close();
   });
 
-  it('are known after a restart, and to another server, until the password was right', () => {
+  it('are remembered after a restart and shared with another server, until the right password is given', () => {
     const file = path();
     const one = failedSignIns(file);
     for (let i = 0; i < 3; i++) one.attempt('mia', 'net', NOW + i);
@@ -64,9 +64,9 @@ describe('failed sign-ins', () => {
     for (const store of [again, other]) store.close();
   });
 
-  it('are none where no password was looked at, since too many people were signing in', async () => {
+  it('are not counted if no password was checked because too many users were signing in', async () => {
     const failed = failedSignIns(path());
-    const settings = { ...settingsSchema.parse({}), data: folder }; // Without a place for a session.
+    const settings = { ...settingsSchema.parse({}), data: folder }; // No session slot is available.
     const sessions = startSessions({
       ...{ context: { settings, layout: layoutOf(folder), log: processLog('test') }, failed },
       shared: () => ({}),

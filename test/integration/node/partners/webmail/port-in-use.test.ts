@@ -1,4 +1,4 @@
-/** A webmail server whose ports are taken does not start, and says by which line of its settings. */
+/** A webmail server whose ports are in use does not start, and names the line of its settings. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

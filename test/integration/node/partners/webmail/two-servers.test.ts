@@ -1,4 +1,4 @@
-/** Two webmail servers, between which a gateway carries what one of them has not. */
+/** Two webmail servers, between which a gateway replicates whatever one of them lacks. */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, it } from 'node:test';
@@ -33,7 +33,7 @@ const followBoth = async (): Promise<void> => gateway.follow(await one.wayAs('on
 const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
 
-/** All that there is to know of the mailbox; rows by name. */
+/** The complete state of the mailbox, with rows by name. */
 async function stand(store: MailboxStore): Promise<object> {
   const items = await store.items(MAILBOX);
   const texts = items.map((row) => [
@@ -49,7 +49,7 @@ async function areSame(): Promise<boolean> {
 }
 
 describe('two webmail servers', () => {
-  it('hold the same after they were apart: mails, marks, drafts, removed ones, passwords', async () => {
+  it('converge after a partition: messages, flags, drafts, deletions and passwords', async () => {
     for (const { store } of [one, two]) {
       await store.putMailbox(recordOf());
       for (const name of ['m.both', 'm.removed']) await store.putItem(MAILBOX, mailNamed(name), octets(name));
@@ -77,7 +77,7 @@ describe('two webmail servers', () => {
     assert.deepEqual((await one.store.mailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
   });
 
-  it('are quiet when all is the same', async () => {
+  it('transfer nothing when they are in sync', async () => {
     await one.store.putMailbox(recordOf());
     await followBoth();
     await soon(areSame);
@@ -95,7 +95,7 @@ describe('two webmail servers', () => {
     );
   });
 
-  it('are two again after one has burned down, with all passwords', async () => {
+  it('are two again after one is lost, with all passwords', async () => {
     await one.store.putMailbox(recordOf());
     await one.store.choose(MAILBOX, chosenLock, 50);
     for (let i = 0; i < 30; i++) await one.store.putItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
@@ -113,7 +113,7 @@ describe('two webmail servers', () => {
     await soon(() => gateway.state().servers.every(({ problem }) => problem === null));
   });
 
-  it('count failed sign-ins together, and hold the same mails even if one does not take these', async () => {
+  it('count failed sign-ins together, and have the same messages even if one does not accept the counts', async () => {
     const { merge } = two.failed;
     two.failed.merge = () => assert.fail('not taken');
     one.failed.attempt('mia', 'net', Date.now());
@@ -125,7 +125,7 @@ describe('two webmail servers', () => {
     await soon(() => two.failed.since('').failures.some(([, account]) => account === 'mia'));
   });
 
-  it('give each other files that a disk has lost', async () => {
+  it("restore files that the other's disk has lost", async () => {
     for (const { store } of [one, two]) {
       await store.putMailbox(recordOf());
       await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));

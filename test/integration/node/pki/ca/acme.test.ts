@@ -1,5 +1,6 @@
 /**
- * Certificates of our people from an authority that speaks ACME, when things take their time or go wrong.
+ * User certificates from an ACME CA, including delays and failures.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -38,7 +39,7 @@ const DAY = 86_400_000;
 let gateway: ScratchGateway;
 let server: AcmeServer;
 let issuer: ExternalIssuer;
-/** A little late: what OpenSSL issues meanwhile is valid already. */
+/** Slightly ahead, so that what OpenSSL issues meanwhile is already valid. */
 let nowMs = Date.now() + MINUTE;
 const models = new ReadModels();
 const sent: ChallengeMail[] = [];
@@ -47,7 +48,7 @@ async function seen(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
 
-/** As the management makes them: sealed, with a key of its own. */
+/** As the admin API creates them: sealed, with their own key. */
 async function accountOf(contact: string | null): Promise<ExternalIssuer['account']> {
   const { privateKey } = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
     'sign',
@@ -98,7 +99,7 @@ function ask(address: string, by = issuer): Promise<EnrolmentResult> {
   return requestFromIssuer(ports, SETTINGS, by, person, meta({ atMs: nowMs }));
 }
 
-/** What the mail line does with the newest challenge. */
+/** What the pipeline does with the newest challenge. */
 async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
   const { from, to, subject } = sent.at(-1)!;
   const { ledger } = gateway.ports;
@@ -126,7 +127,7 @@ async function untilSent(address: string, mails: number): Promise<void> {
   }
 }
 
-/** Asks as often as it is due. */
+/** Polls whenever a poll is due. */
 async function until(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
     const end = await ask(address);
@@ -139,8 +140,8 @@ async function until(address: string, wanted: EnrolmentResult['kind']): Promise<
   return assert.fail(`still waiting: ${JSON.stringify(server.orders)}`);
 }
 
-describe('an ACME authority', () => {
-  it('issues when its mail is answered, and again before the end', async () => {
+describe('an ACME CA', () => {
+  it('issues once its challenge email is answered, and again before expiry', async () => {
     const ann = 'ann@example.org';
     assert.equal((await ask(ann)).kind, 'waits');
     await answerMail();
@@ -156,7 +157,7 @@ describe('an ACME authority', () => {
     assert.deepEqual(server.contacts, ['mailto:a@example.org']);
   });
 
-  it('may send its mail a day later, and is not asked all the time', async () => {
+  it('may send its email a day later, and is not polled constantly', async () => {
     const ben = 'ben@example.org';
     const from = nowMs;
     let questions = 0;
@@ -174,7 +175,7 @@ describe('an ACME authority', () => {
     assert.ok(nowMs < answeredAt + 5 * MINUTE);
   });
 
-  it('that sends its mail twice gets one answer', async () => {
+  it('that sends its email twice gets one reply', async () => {
     const cleo = 'cleo@example.org';
     await ask(cleo);
     const response = await answerMail('first');
@@ -183,7 +184,7 @@ describe('an ACME authority', () => {
     await until(cleo, 'issued');
   });
 
-  it('has the log to itself: whoever forges its mails again and again adds one event', async () => {
+  it('cannot be used to flood the log: repeated forgeries of its emails add one event', async () => {
     const iris = 'iris@example.org';
     await ask(iris);
     await seen();
@@ -209,14 +210,14 @@ describe('an ACME authority', () => {
   });
 });
 
-describe('an ACME authority in trouble', () => {
+describe('a failing ACME CA', () => {
   const eve = 'eve@example.org';
   const why = async (): Promise<[string, string, number]> => {
     const end = await ask(eve);
     return [end.kind, 'why' in end ? end.why : '', end.kind === 'waits' ? end.askAtMs - nowMs : 0];
   };
 
-  it('says when it wants to be asked again, and why', async () => {
+  it('says when to retry, and why', async () => {
     const limited = {
       status: 429,
       type: 'rateLimited',
@@ -229,7 +230,7 @@ describe('an ACME authority in trouble', () => {
     assert.match((await why())[1], /no ACME directory found .*502/);
   });
 
-  it('keeps the order, whatever happens on the way', async () => {
+  it('keeps the order, whatever fails along the way', async () => {
     server.answerWith(null);
     await ask(eve);
     server.answerWith((resource) => (resource === 'order' ? { status: 500, detail: 'Database away' } : null));
@@ -241,7 +242,7 @@ describe('an ACME authority in trouble', () => {
     assert.equal(server.orders.filter(({ address }) => address === eve).length, 1);
   });
 
-  it('that refuses is named with the reason, and gets another order the next time', async () => {
+  it('that refuses is reported with the reason, and gets a new order next time', async () => {
     const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
     server.answerWith((resource) => (resource === 'order' ? refusal : null));
     assert.deepEqual(await ask('fay@example.org'), { kind: 'refused', why: 'Not your domain' });
@@ -256,7 +257,7 @@ describe('an ACME authority in trouble', () => {
     await until('fay@example.org', 'issued');
   });
 
-  it('that knows the account no more is asked with a new one', async () => {
+  it('that no longer knows the account is asked with a new one', async () => {
     await ask('gus@example.org');
     await connect({ account: await accountOf(null) });
     nowMs += 20 * MINUTE;
@@ -265,25 +266,25 @@ describe('an ACME authority in trouble', () => {
     await until('gus@example.org', 'issued');
   });
 
-  it('that forgets each order is given the next one ever more rarely', async () => {
+  it('that forgets every order gets new ones at growing intervals', async () => {
     const from = nowMs;
     const placed = server.orders.length;
     while (nowMs < from + DAY) {
       const end = await ask('ivo@example.org');
       assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
       Object.assign(server.orders.at(-1)!, { account: 'nobody' });
-      nowMs = Math.max(end.askAtMs, nowMs + 10_000); // As often as people are looked through.
+      nowMs = Math.max(end.askAtMs, nowMs + 10_000); // As often as users are scanned.
       assert.ok(server.orders.length < placed + 40, `${server.orders.length - placed} orders`);
     }
   });
 
-  it('refuses an account without its contract', async () => {
+  it('rejects an account without its external binding', async () => {
     const end = await ask('hal@example.org', { ...issuer, user: null, account: await accountOf(null) });
     assert.ok(end.kind === 'waits' && end.why === 'Contract missing', JSON.stringify(end));
   });
 });
 
-it('the address of a directory is taken as it is told', () => {
+it('the directory URL is used as given', () => {
   assert.equal(acme.addressOf(' https://ca.example/acme/directory'), 'https://ca.example/acme/directory');
   for (const written of ['ca.example', 'http://ca.example/directory', 'https://a:b@ca.example/']) {
     assert.equal(acme.addressOf(written), null);

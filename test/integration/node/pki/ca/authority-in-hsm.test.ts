@@ -1,5 +1,6 @@
 /**
- * The own authority and a person's keys in a security module (SoftHSM); OpenSSL checks what they make.
+ * The built-in CA and a user's keys in an HSM (SoftHSM). OpenSSL verifies their output.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -66,8 +67,8 @@ async function certificateOf(sha256: string): Promise<X509Certificate> {
   return state.status === 'absent' ? assert.fail() : readCertificate(fromBase64Url(state.facts.der));
 }
 
-describe('an authority in a security module', () => {
-  it('issues certificates and lists that OpenSSL takes, and its keys are nowhere else', async () => {
+describe('a CA in an HSM', () => {
+  it('issues certificates and CRLs that OpenSSL accepts, and its keys exist nowhere else', async () => {
     const ca = certificateAuthority(gateway.ports, SETTINGS);
     await ca.ensure(meta());
     const person = await ca.enrol({ address: 'alice@example.org', name: 'Alice' }, meta());
@@ -93,7 +94,7 @@ describe('an authority in a security module', () => {
     }
   });
 
-  it('opens what OpenSSL encrypts to a person', async () => {
+  it('decrypts what OpenSSL encrypts to a user', async () => {
     const ca = certificateAuthority(gateway.ports, SETTINGS);
     const person = await ca.enrol({ address: 'bob@example.org', name: 'Bob' }, meta());
     if (person.kind !== 'done') return assert.fail();
@@ -121,7 +122,7 @@ describe('an authority in a security module', () => {
   });
 });
 
-describe('keys that another gateway has made', () => {
+describe('keys that another gateway has generated', () => {
   const curve = { type: 'ec', curve: 'P-256' } as const;
 
   async function recordedElsewhere(keyId: string, publicKey: Uint8Array): Promise<void> {
@@ -138,7 +139,7 @@ describe('keys that another gateway has made', () => {
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(keyId), command, meta());
   }
 
-  it('get a handle here when the token has the very key; the others are looked for less and less often', async () => {
+  it('get a handle here if the token has that exact key, and the others are searched for at growing intervals', async () => {
     const shared = await token.generate({ id: 'shared', algorithm: curve });
     await recordedElsewhere('shared', shared.publicKey);
     await token.generate({ id: 'namesake', algorithm: curve });

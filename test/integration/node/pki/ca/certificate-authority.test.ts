@@ -1,5 +1,6 @@
 /**
- * The own authority over the real log and the real `keys` process.
+ * The built-in CA, with the real log and the real `keys` process.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -54,8 +55,8 @@ async function certificateOf(sha256: string): Promise<X509Certificate> {
 const rootOf = async () => (await readAuthority(gateway.ports)) ?? assert.fail('no root');
 const issuer = async () => (await issuerFor(gateway.ports, 'people')) ?? assert.fail('no authority');
 
-describe('the own authority', () => {
-  it('is made once, however many start at the same time: a root and two below it, with their first CRLs', async () => {
+describe('the built-in CA', () => {
+  it('is created once, however many start at the same time: a root and two issuing CAs, with their first CRLs', async () => {
     const made = await Promise.all([1, 2, 3].map(() => authority().ensure(meta())));
     assert.equal(new Set(made.map(({ facts }) => facts.sha256)).size, 1);
     const kinds = await gateway.kinds();
@@ -68,7 +69,7 @@ describe('the own authority', () => {
     assert.equal((await gateway.kinds()).length, kinds.length);
   });
 
-  it('enrols a person with a certificate each for signature and encryption', async () => {
+  it('enrols a user with separate certificates for signing and encryption', async () => {
     const smime = await equipped('alice@example.org');
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
     const { certificate: root } = await rootOf();
@@ -97,14 +98,14 @@ describe('the own authority', () => {
     assert.ok(signature.length === 256);
   });
 
-  it('or with one for both, where the mail domain says so', async () => {
+  it('or with one for both, if the mail domain specifies that', async () => {
     const smime = await equipped('carol@one.example.org');
     assert.deepEqual(smime.signature, smime.encryption);
     const leaf = await certificateOf(smime.signature.certificate);
     assert.deepEqual([...leaf.extensions.keyUsage!], ['digitalSignature', 'keyEncipherment']);
   });
 
-  it('enrols once, however many mails ask at the same time, here and on another gateway', async () => {
+  it('enrols once, however many messages need it at the same time, here and on another gateway', async () => {
     const [here, there] = [authority(), authority()];
     const ask = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
     const results = await Promise.all([ask(here), ask(here), ask(there), ask(there), ask(here)]);
@@ -117,14 +118,14 @@ describe('the own authority', () => {
     );
   });
 
-  it('enrols nobody outside our mail domains, and nobody with a name that is none', async () => {
+  it('enrols nobody outside our mail domains, and nobody with an invalid name', async () => {
     const result = await authority().enrol({ address: 'eve@partner.example', name: '' }, meta());
     assert.deepEqual(result, { kind: 'refused', refusal: 'not-our-domain' });
     const bad = await authority().enrol({ address: 'x@example.org', name: 'a\r\nb' }, meta());
     assert.deepEqual(bad, { kind: 'refused', refusal: 'malformed-name' });
   });
 
-  it('renews within the last month, and keeps the old keys for reading', async () => {
+  it('renews within the last month, and keeps the old keys for decryption', async () => {
     const first = await equipped('dora@example.org');
     assert.deepEqual(await equipped('dora@example.org', AT + 600 * DAY), first);
     const second = await equipped('dora@example.org', first.notAfter - 29 * DAY);
@@ -140,7 +141,7 @@ describe('the own authority', () => {
     assert.deepEqual(person.status === 'enrolled' && person.smime, second);
   });
 
-  it('revokes for good: on the CRL at once, and the person gets new keys', async () => {
+  it('revokes permanently: the CRL lists it at once, and the user gets new keys', async () => {
     const before = await equipped('frank@example.org');
     const number = (await issuer()).state.crl!.number;
     const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
@@ -166,7 +167,7 @@ describe('the own authority', () => {
     });
   });
 
-  it('renews the CRL before it ends, also under the same request id', async () => {
+  it('renews the CRL before it expires, even under the same request ID', async () => {
     const fixed = { requestId: 'hourly' };
     const { crl } = (await issuer()).state;
     assert.equal(await authority().ensureCrl(meta(fixed)), false);
@@ -176,7 +177,7 @@ describe('the own authority', () => {
     assert.equal((await issuer()).state.crl!.number, crl!.number + 2);
   });
 
-  it('records no secret in clear and says who did what', async () => {
+  it('records no unencrypted secret, and records who did what', async () => {
     const events = await gateway.events();
     const keys = events.filter(({ kind }) => kind === 'KeyGenerated');
     assert.ok(keys.length >= 10);
@@ -189,8 +190,8 @@ describe('the own authority', () => {
   });
 });
 
-describe('a log that does not answer clearly', () => {
-  it('is asked again with the same ids; nothing is recorded twice', async () => {
+describe('a log whose response is unclear', () => {
+  it('is retried with the same IDs, and nothing is recorded twice', async () => {
     let lost = 0;
     const { ledger, keys } = gateway.ports;
     const forgetful = {
@@ -209,7 +210,7 @@ describe('a log that does not answer clearly', () => {
     const stored = await ledger.readStream(personStream('gina@example.org'));
     assert.equal(stored.length, 2);
   });
-  it('and refuses changes: the error goes to the caller, nothing is half done', async () => {
+  it('and that rejects changes: the caller gets the error, and nothing is half done', async () => {
     const { ledger, keys } = gateway.ports;
     const cut = {
       readStream: ledger.readStream,

@@ -1,5 +1,6 @@
 /**
- * The company key and what it says of others, on a real log and with a real `keys` process, as GnuPG sees it.
+ * The company key and its certifications, with a real log and a real `keys` process, checked by GnuPG.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -53,23 +54,23 @@ async function equip(address: string): Promise<Uint8Array> {
 }
 
 describe('the company key', () => {
-  it('is made once, whoever asks at the same time', async () => {
+  it('is created once, despite concurrent requests', async () => {
     const certifiers = await Promise.all([1, 2, 3].map(() => companyCertifier(gateway.ports, now())));
     assert.equal(new Set(certifiers.map((one) => one?.keyId)).size, 1);
     assert.equal(certifiers[0]?.keyId, await companyKeyId());
   });
 
-  it('certifies the keys of our people when they are made', async () => {
+  it("certifies users' keys when they are created", async () => {
     gpg.mustRun(['--import'], (await companyCertifier(gateway.ports, now()))!.publicKey);
     gpg.mustRun(['--import'], await equip('alice@example.org'));
     const seen = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
     assert.match(seen, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
   });
 
-  it('certifies a key again that is prolonged, which stays the same key', async () => {
+  it('certifies an extended key again, which remains the same key', async () => {
     const request = { address: 'carol@example.org', name: 'Carol', language: 'en' } as const;
     const before = await provisionOpenPgpKey(gateway.ports, request, now());
-    const atMs = Date.now() + 710 * 86_400_000; // Three weeks before its end.
+    const atMs = Date.now() + 710 * 86_400_000; // Three weeks before it expires.
     const after = await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.deepEqual(after, before);
     const key = await keyOf(after.kind === 'done' ? after.fingerprint : '');
@@ -85,7 +86,7 @@ describe('the company key', () => {
     assert.equal((await gateway.ports.ledger.readStream('person/carol@example.org')).length, events.length);
   });
 
-  it('is on keys that are prolonged although nobody signs with them', async () => {
+  it('certifies keys that are extended although nobody signs with them', async () => {
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const atMs = Date.now() + 710 * 86_400_000;
@@ -96,7 +97,7 @@ describe('the company key', () => {
     assert.ok(state.status === 'enrolled' && (state.openPgp?.notAfter ?? 0) > atMs + 700 * 86_400_000);
   });
 
-  it('is on the renewed keys of all others when one cannot be renewed', async () => {
+  it('certifies all the other renewed keys if one cannot be renewed', async () => {
     for (const name of ['xena', 'yves']) await equip(`${name}@example.org`);
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
@@ -122,7 +123,7 @@ describe('the company key', () => {
     );
   });
 
-  it('has a successor when it was revoked', async () => {
+  it('gets a successor when it is revoked', async () => {
     const first = (await companyKeyId())!;
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, now());

@@ -1,5 +1,6 @@
 /**
- * Certificates of our people from an authority that speaks EST: the real one is OpenSSL behind the test's own server.
+ * User certificates from an EST CA, played by OpenSSL behind the test's own server.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -36,7 +37,7 @@ const domain = 'example.org';
 let gateway: ScratchGateway;
 let server: EstServer;
 let issuer: ExternalIssuer;
-/** A little late: what OpenSSL issues meanwhile is valid already. */
+/** Slightly ahead, so that what OpenSSL issues meanwhile is already valid. */
 const clock = (): number => Date.now() + 60_000;
 let nowMs = clock();
 const models = new ReadModels();
@@ -84,8 +85,8 @@ const last = () => server.asked.at(-1)!;
 const textOf = (request: Buffer): string =>
   server.run(['req', '-inform', 'DER', '-noout', '-verify', '-text'], request).toString();
 
-describe('a certificate by EST', () => {
-  it('is requested, checked and put to use, with those above it', async () => {
+describe('a certificate from EST', () => {
+  it('is requested, checked and put to use, with its chain', async () => {
     const end = await ask('alice@example.org');
     assert.ok(end.kind === 'issued', JSON.stringify(end));
     assert.equal(last().operation, 'simpleenroll');
@@ -113,7 +114,7 @@ describe('a certificate by EST', () => {
     assert.notDeepEqual(key(last().request), key(first!.request));
   });
 
-  it('is requested like the first one where the server does not renew', async () => {
+  it('is requested like the first one if the server does not support renewal', async () => {
     server.answerWith((operation) => (operation === 'simplereenroll' ? { status: 403 } : null));
     assert.equal((await ask('alice@example.org')).kind, 'issued');
     assert.deepEqual(
@@ -123,8 +124,8 @@ describe('a certificate by EST', () => {
   });
 });
 
-describe('what an EST server may ask for', () => {
-  it('is a certificate in TLS', async () => {
+describe('an EST server may require', () => {
+  it('a TLS client certificate', async () => {
     const data = Buffer.from(server.client.slice(server.client.indexOf('-----BEGIN PRIVATE KEY')));
     const key = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
     const identity = { certificate: server.client.slice(0, server.client.length - data.length), key };
@@ -132,7 +133,7 @@ describe('what an EST server may ask for', () => {
     assert.equal(last().peer, 'client');
   });
 
-  it('is a kind of key, whatever the profile says', async () => {
+  it('a key type, whatever the profile says', async () => {
     // The example of RFC 7030 §4.5.2.
     server.wants(
       'MEEGCSqGSIb3DQEJBzASBgcqhkjOPQIBMQcGBSuBBAAiMBYGCSqGSIb3DQEJDjEJBgcrBgEBAQEWBggqhkjOPQQDAw==',
@@ -146,8 +147,8 @@ describe('what an EST server may ask for', () => {
   });
 });
 
-describe('an authority that wants more time', () => {
-  it('is asked again with the same request, not before it said', async () => {
+describe('a CA that needs more time', () => {
+  it('is asked again with the same request, no sooner than it said', async () => {
     const bert = 'bert@example.org';
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
     assert.deepEqual(await ask(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
@@ -164,7 +165,7 @@ describe('an authority that wants more time', () => {
     assert.deepEqual(last().request, request);
   });
 
-  it('does not hold up another one that is chosen instead', async () => {
+  it('does not block another CA that replaces it', async () => {
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '999999999' } }));
     const bea = 'bea@example.org';
     assert.deepEqual(await ask(bea), { kind: 'waits', askAtMs: nowMs + 30 * 24 * HOUR, why: '' });
@@ -174,14 +175,14 @@ describe('an authority that wants more time', () => {
   });
 });
 
-describe('an authority that issues nothing now', () => {
+describe('a CA that is not issuing', () => {
   const why = async (by: Partial<ExternalIssuer>, whom = 'carl@example.org'): Promise<string> => {
     const end = await ask(whom, { ...issuer, ...by });
     assert.ok(end.kind === 'waits' && end.askAtMs > nowMs, JSON.stringify(end));
     return end.why;
   };
 
-  it('is named with the reason', async () => {
+  it('is reported with the reason', async () => {
     const data = Buffer.from('wrong');
     const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
     assert.match(await why({ user: { name: EST_USER.name, password } }), /user name or password/);
@@ -194,7 +195,7 @@ describe('an authority that issues nothing now', () => {
     assert.match(await why({}), /HTTP status 503/);
   });
 
-  it('can be asked again at once, with the key that there is', async () => {
+  it('can be asked again at once, with the existing key', async () => {
     const keys = () => models.ownKeys.ofAddress('carl@example.org').length;
     await seen();
     assert.equal(keys(), 1);
@@ -203,7 +204,7 @@ describe('an authority that issues nothing now', () => {
   });
 });
 
-describe('an answer that is no use', () => {
+describe('an unusable response', () => {
   const dora = 'dora@example.org';
   const refusal = async (
     body: string,
@@ -218,7 +219,7 @@ describe('an answer that is no use', () => {
     return end.why;
   };
 
-  it('is refused with the reason, in the words of the authority where it has some', async () => {
+  it("is rejected with the reason, in the CA's own words if it gives any", async () => {
     assert.equal(await refusal('not in the\r\ndirectory', 400, null), 'not in the directory');
     assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
     assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /a different key/);
@@ -231,15 +232,15 @@ describe('an answer that is no use', () => {
     }
   });
 
-  it('costs one key, however often it is asked again', () => {
+  it('costs one key, however often the request is repeated', () => {
     assert.equal(models.ownKeys.ofAddress(dora).length, 1);
     const [key] = models.ownKeys.ofAddress(dora);
     assert.ok(last().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
   });
 });
 
-describe('without anybody asking', () => {
-  /** Who was asked for in one round, in order; each time as an operation of the server. */
+describe('in the background', () => {
+  /** The requests of one round, in order, each as a server operation. */
   async function round(afterDays = 0): Promise<string[]> {
     nowMs = clock() + afterDays * 24 * HOUR;
     const from = server.asked.length;
@@ -254,7 +255,7 @@ describe('without anybody asking', () => {
 
   before(async () => {
     const ca = certificateAuthority(gateway.ports, SETTINGS);
-    // The keys of a whole domain stay: partners have assigned their certificate.
+    // Domain keys are kept, because partners have assigned their certificate.
     for (const name of ['domain-confidentiality-authority', 'fred', 'gina']) {
       await ca.enrol({ address: `${name}@one.example.org`, name: '' }, meta({ atMs: clock() }));
     }
@@ -264,20 +265,20 @@ describe('without anybody asking', () => {
     await seen();
   });
 
-  it('an issuer in trouble is asked for one person only, until it answers', async () => {
+  it('a failing issuer is asked about only one user until it responds', async () => {
     server.answerWith(() => ({ status: 500 }));
     assert.deepEqual(await round(), ['simpleenroll fred']);
     assert.deepEqual(await round(), []);
   });
 
-  it('people who sign get certificates, once', async () => {
+  it('users who sign get certificates, once', async () => {
     assert.deepEqual(await round(1), ['simpleenroll fred', 'simpleenroll gina']);
     assert.deepEqual(await round(1), []);
     const { signature } = models.people.person('gina@one.example.org')!.smime!;
     assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
   });
 
-  it('they are renewed before the end; one who is refused is asked for again the next day', async () => {
+  it('they are renewed before expiry, and a refused request is repeated the next day', async () => {
     assert.deepEqual(await round(30), []);
     server.answerWith(() => ({ status: 400, body: 'left the company' }));
     const both = ['fred', 'gina'].flatMap((name) => [`simplereenroll ${name}`, `simpleenroll ${name}`]);
@@ -288,8 +289,8 @@ describe('without anybody asking', () => {
   });
 });
 
-describe('the address of an EST server', () => {
-  it('is taken as people have it', () => {
+describe('the URL of an EST server', () => {
+  it('is accepted in its common forms', () => {
     const whole = 'https://ca.example/.well-known/est';
     for (const written of ['https://ca.example', `${whole}/`, ` ${whole}/simpleenroll`]) {
       assert.equal(est.addressOf(written), whole);

@@ -1,5 +1,6 @@
 /**
- * Authorities below a root that has issued by itself, judged by OpenSSL and GnuPG, who know only the root.
+ * Issuing CAs under a root that used to issue directly, validated by OpenSSL and GnuPG, which know only the root.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -25,7 +26,7 @@ import {
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import { gpgsmVerdicts } from '../../formats/crypto/x509/gpgsm-verdicts.ts';
 
-const nowMs = Math.floor(Date.now() / 1000) * 1000; // GnuPG asks no other clock.
+const nowMs = Math.floor(Date.now() / 1000) * 1000; // GnuPG can only use the real clock.
 let gateway: ScratchGateway;
 let root: OwnAuthority;
 let oldLeaf: X509Certificate;
@@ -43,15 +44,15 @@ async function certificateFor(address: string): Promise<X509Certificate> {
 
 before(async () => {
   gateway = await scratchGateway();
-  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // A root alone, as gateways made it before.
+  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // Just a root, as earlier versions created it.
   root = await ca().ensure(now());
   oldLeaf = await certificateFor('old@example.org');
   delete process.env.SEALGATE_TEST_READS_FORMAT;
 });
 after(() => gateway?.stop());
 
-describe('an authority below a root that issued by itself', () => {
-  it('issues from now on; who knows the root believes its certificates, and the old ones', async () => {
+describe('an issuing CA under a root that used to issue directly', () => {
+  it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
     assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'internal');
     assert.deepEqual(await ca().createIssuing('people', now()), ['people-1', 'servers-1']);
     const between = (await issuerFor(gateway.ports, 'people'))!;
@@ -65,7 +66,7 @@ describe('an authority below a root that issued by itself', () => {
     assert.deepEqual(gpgsmVerdicts([chain], nowMs), ['OK']);
   });
 
-  it('is named in its certificates: list, its own certificate, and the list of the root', async () => {
+  it("is referenced in its certificates: its CRL, its own certificate, and the root's CRL", async () => {
     const people = (await readAuthority(gateway.ports, 'people-1'))!;
     const leaf = await certificateFor('new@example.org');
     assert.deepEqual(leaf.extensions.crlUrls, ['http://gateway.example.org/people-1.crl']);
@@ -75,7 +76,7 @@ describe('an authority below a root that issued by itself', () => {
     assert.match(people.facts.subject, /CN=Example Mail CA Issuing 1, O=Example Ltd, C=NL/);
   });
 
-  it('is made once by two gateways that do it at the same time', async () => {
+  it('is created once if two gateways do it at the same time', async () => {
     const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuing('people', now())));
     assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     const refused = tries.find((one) => one.status === 'rejected');

@@ -1,6 +1,8 @@
 /**
- * The whole life of a certificate, on a clock of its own: issued at the first mail, used, renewed, superseded, revoked. OpenSSL
- * is the partner, who encrypts to it and asks whether it is revoked. What was encrypted to it is still read at the end.
+ * The life cycle of a certificate, on a fake clock: issued with the first message, used, renewed, superseded and
+ * revoked. OpenSSL plays the external user, who encrypts to it and checks its revocation status. Whatever was encrypted
+ * to it stays readable.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -37,7 +39,7 @@ let oldMail: Buffer;
 
 before(async () => {
   gateway = await scratchGateway();
-  await ca().ensure(meta()); // As the first start does.
+  await ca().ensure(meta()); // As on the first start.
 });
 after(async () => {
   await gateway?.stop();
@@ -46,7 +48,7 @@ after(async () => {
 
 const ca = () => certificateAuthority(gateway.ports, SETTINGS);
 
-/** As each signed mail asks for it; what is recorded is what she signs with. */
+/** As each signed message requests it; she signs with the one that is recorded. */
 async function certificateAt(atMs: number): Promise<X509Certificate> {
   const done = await ca().enrol({ address: alice, name: 'Alice', atFirstNeed: true }, meta({ atMs }));
   assert.equal(done.kind, 'done');
@@ -67,7 +69,7 @@ function encrypted(to: X509Certificate, text: string): Buffer {
   });
 }
 
-/** What she reads, with all that the gateway may open her mail with. */
+/** Decrypts with every key that the gateway may use for her mail. */
 async function read(cms: Buffer): Promise<string> {
   const pieces: Uint8Array[] = [];
   const report = await openEnvelope({
@@ -83,7 +85,7 @@ async function read(cms: Buffer): Promise<string> {
   return Buffer.concat(pieces).toString();
 }
 
-/** What a partner hears who knows the root, and has the list of who issued it. */
+/** The verdict of an external user who trusts the root and has the issuer's CRL. */
 async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
   const issuer = (await issuerFor(gateway.ports, 'people'))!;
   const root = (await readAuthority(gateway.ports))!;
@@ -96,8 +98,8 @@ async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
   });
 }
 
-describe('the life of a certificate', () => {
-  it('begins with the first mail', async () => {
+describe('the life cycle of a certificate', () => {
+  it('begins with the first message', async () => {
     first = await certificateAt(AT);
     assert.deepEqual([first.notBeforeMs <= AT, first.notAfterMs > AT + 700 * DAY], [true, true]);
     assert.equal(await verdict(first, AT), 'OK');
@@ -105,11 +107,11 @@ describe('the life of a certificate', () => {
     assert.match(await read(oldMail), /the first letter/);
   });
 
-  it('goes on with each mail, without a new one', async () => {
+  it('continues with each message, without a new certificate', async () => {
     assert.equal((await certificateAt(AT + 300 * DAY)).sha256, first.sha256);
   });
 
-  it('hands over to the next one a month before its end', async () => {
+  it('passes to the next certificate a month before expiry', async () => {
     const atMs = first.notAfterMs - 20 * DAY;
     second = await certificateAt(atMs);
     assert.notEqual(second.sha256, first.sha256);
@@ -117,7 +119,7 @@ describe('the life of a certificate', () => {
     assert.deepEqual([await verdict(first, atMs), await verdict(second, atMs)], ['OK', 'OK']);
   });
 
-  it('ends at once when it is revoked; partners hear of it, and the next mail has another one', async () => {
+  it('ends at once on revocation, which external users see, and the next message has a new certificate', async () => {
     const atMs = second.notBeforeMs + 100 * DAY;
     await ca().revoke(second.sha256, 'keyCompromise', meta({ atMs }));
     assert.match(await verdict(second, atMs), /certificate revoked/);
@@ -126,7 +128,7 @@ describe('the life of a certificate', () => {
     assert.equal(await verdict(third, atMs), 'OK');
   });
 
-  it('ends with its authority, when that is revoked; the next mail has one of the next authority', async () => {
+  it('ends when its CA is revoked, and the next message has a certificate from the next CA', async () => {
     const atMs = second.notBeforeMs + 200 * DAY;
     const old = await certificateAt(atMs);
     const issuer = (await issuerFor(gateway.ports, 'people'))!;

@@ -1,4 +1,4 @@
-/** A revocation list too long for an event: rebuilt from the log, octet by octet, as OpenSSL verifies it. */
+/** A CRL that is too long for an event is rebuilt from the log byte for byte, and OpenSSL verifies it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
@@ -20,7 +20,7 @@ import {
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
-const SERIALS = 20_000; // Ten thousand people with two certificates each.
+const SERIALS = 20_000; // Ten thousand users with two certificates each.
 const PART = 5_000;
 let gateway: ScratchGateway;
 
@@ -45,15 +45,15 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-describe('a list of twenty thousand certificates', () => {
-  it('is issued, and small in the log', async () => {
+describe('a CRL of twenty thousand certificates', () => {
+  it('is issued, and takes little space in the log', async () => {
     assert.equal(await ca().ensureCrl(meta()), true);
     const event = (await gateway.events()).findLast(({ kind }) => kind === 'CrlIssued');
     assert.ok(event!.payload.length < 1_000);
     assert.equal(event!.schema, 2);
   });
 
-  it('is the one that was signed, also when more was revoked since, and after a snapshot', async () => {
+  it('is rebuilt as it was signed, even after further revocations and after a snapshot', async () => {
     const { state, certificate } = await own();
     const list = latestCrl(state)!;
     assert.equal(readCrl(list).isSignedBy(certificate), true);

@@ -1,5 +1,6 @@
 /**
- * People whose profile wants it have certificates with ML-KEM and ML-DSA keys beside the others.
+ * If their profile requires it, users get additional certificates with ML-KEM and ML-DSA keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -65,13 +66,13 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-describe('certificates against quantum computers', () => {
-  it('are not made unless a profile wants them', async () => {
+describe('post-quantum certificates', () => {
+  it('are not issued unless a profile requires them', async () => {
     assert.equal(await renew(1), 0);
     assert.deepEqual(typesOf(alice), []);
   });
 
-  it('come to people who have others, which stay as they are', async () => {
+  it('are added for users who have other certificates, which stay unchanged', async () => {
     const { signature, encryption } = smimeOf(alice);
     await setProfile('ml-kem-768');
     assert.equal(await renew(1), 1);
@@ -98,7 +99,7 @@ describe('certificates against quantum computers', () => {
     for (const { keyId } of before) assert.equal(models.ownKeys.get(keyId)?.status, 'retired');
   });
 
-  it('are on the list when they are revoked, and replaced', async () => {
+  it('appear on the CRL when they are revoked, and are replaced', async () => {
     const { signature, postQuantum } = smimeOf(alice);
     const { certificate } = postQuantum![0]!;
     const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
@@ -113,7 +114,7 @@ describe('certificates against quantum computers', () => {
     assert.deepEqual(smimeOf(alice).signature, signature);
   });
 
-  it('leave with their keys in a file for another program', async () => {
+  it('can be exported with their keys for another program', async () => {
     const { keys } = gateway.ports;
     const exported = smimeOf(alice).postQuantum!.map(({ keyId, certificate }) => ({
       keyId,

@@ -1,5 +1,6 @@
 /**
- * Certificates of many people issued anew: in stages, on another gateway after a restart, the old ones revoked at the end.
+ * Bulk reissue: in stages, continued on another gateway after a restart, with the old certificates revoked at the end.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -34,7 +35,7 @@ async function catchUp(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
 
-/** As a gateway does that has just started. */
+/** Like a gateway that has just started. */
 function freshStep() {
   const { ledger } = gateway.ports;
   const head = async () => ({ position: BigInt((await gateway.events()).length), hash: new Uint8Array(32) });
@@ -80,8 +81,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-describe('certificates issued anew', () => {
-  it('stop after the first stage, go on on another gateway, and end with a report', async () => {
+describe('reissued certificates', () => {
+  it('pause after the first stage, continue on another gateway, and end with a report', async () => {
     nowMs = AT + HOUR;
     assert.deepEqual(await ca().createIssuing('people', meta({ atMs: nowMs })), ['people-2']);
     await begin({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
@@ -95,7 +96,7 @@ describe('certificates issued anew', () => {
       });
     assert.equal(renewed().length, 3);
     await tell({ type: 'ResumeReissue', perMinute: null, at: nowMs });
-    assert.equal(await step(), true); // And now its gateway is gone.
+    assert.equal(await step(), true); // Now its gateway is gone.
     const other = freshStep();
     while (await other());
     await catchUp();
@@ -104,7 +105,7 @@ describe('certificates issued anew', () => {
     assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [PEOPLE, []]);
   });
 
-  it('have revoked the old ones with the reason, on one list', async () => {
+  it('have their predecessors revoked with the reason, on one CRL', async () => {
     const old = (await readAuthority(gateway.ports, 'people-1'))!;
     const list = readCrl(latestCrl(old.state)!);
     const certificates = [...models.certificates.all()].filter(
@@ -116,7 +117,7 @@ describe('certificates issued anew', () => {
     assert.equal(old.state.crl!.number, 2);
   });
 
-  it('can be for one domain, for the keys that its people have, each old one revoked at once', async () => {
+  it("can be limited to one domain, keep the users' keys, and have each predecessor revoked at once", async () => {
     nowMs = AT + 2 * HOUR;
     const person = () => models.people.person('person0@one.example.org')!.smime!.signature;
     const first = person();
@@ -135,7 +136,7 @@ describe('certificates issued anew', () => {
     assert.equal(ended.status === 'ended' && ended.done, 4);
   });
 
-  it('tell who could not get one, and leave him the old one', async () => {
+  it('report the users who could not get one, and leave them the old one', async () => {
     nowMs = AT + 3 * HOUR;
     await begin({});
     await gateway.removeDomain('one.example.org');

@@ -1,5 +1,6 @@
 /**
- * A renewed OpenPGP key of ours, for partners who have its copy of before: GnuPG and sq.
+ * A renewed OpenPGP key of ours, as seen by external users (GnuPG and sq) who have the earlier copy.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -41,7 +42,7 @@ interface Own {
   readonly publicKey: Uint8Array;
 }
 
-/** What the person signs with and partners encrypt to. */
+/** The key that the user signs with and external users encrypt to. */
 async function inUse(address: string): Promise<Own> {
   const person = foldStream(personDecider, await gateway.ports.ledger.readStream(personStream(address)));
   assert.ok(person.status === 'enrolled' && person.openPgp);
@@ -66,7 +67,7 @@ async function opened(message: Uint8Array, ownKeys: readonly Own[]): Promise<str
   return opening.kind === 'opened' ? Buffer.from(opening.content).toString() : JSON.stringify(opening.layers);
 }
 
-/** Key ids that a message is encrypted to. */
+/** The key IDs that a message is encrypted to. */
 const recipientsOf = (message: Uint8Array): string[] =>
   [
     ...gpg
@@ -84,7 +85,7 @@ const subkeys = (): string[][] =>
     .filter(([kind]) => kind === 'sub');
 
 describe('a renewed OpenPGP key', () => {
-  it('is the same key with another subkey, which partners encrypt to once they have the new copy', async () => {
+  it('is the same key with a new subkey, which external users encrypt to once they have the new copy', async () => {
     await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
     const former = await inUse(ALICE);
     gpg.mustRun(['--import'], former.publicKey);
@@ -114,7 +115,7 @@ describe('a renewed OpenPGP key', () => {
     assert.equal(await opened(bySq, [renewed]), 'by sq');
   });
 
-  it('of a mail domain is good for sq, also for what it signed before it was renewed', async () => {
+  it('of a mail domain is valid for sq, also for signatures made before the renewal', async () => {
     const address = domainKeysAddress('example.org');
     await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
     const former = await inUse(address);
@@ -136,7 +137,7 @@ describe('a renewed OpenPGP key', () => {
     mustRun('sq', ['verify', '--signer-cert', copy, ...signed]);
   });
 
-  it('is renewed by one of two gateways, and not when it is revoked', async () => {
+  it('is renewed by only one of two gateways, and not if it is revoked', async () => {
     const { keyId } = await inUse(ALICE);
     const both = await Promise.all([1, 2].map(() => renewOpenPgpKey(gateway.ports, [keyId], now())));
     assert.deepEqual(both.sort(), [false, true]);

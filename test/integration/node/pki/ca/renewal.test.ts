@@ -1,5 +1,7 @@
 /**
- * What ends is renewed before, also for who does not write; what was withdrawn or still serves is left alone.
+ * Certificates are renewed before they expire, even for users who send no mail. Withdrawn and still valid ones are left
+ * alone.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -38,8 +40,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-describe('renewal without a mail', () => {
-  it('gives a new certificate a month before the end, and keeps the old key for reading', async () => {
+describe('background renewal', () => {
+  it('issues a new certificate a month before expiry, and keeps the old key for decryption', async () => {
     const renew = (day: number) =>
       renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, why) =>
         assert.fail(address + why),
@@ -54,7 +56,7 @@ describe('renewal without a mail', () => {
     assert.equal(models.ownKeys.get(old.encryption.keyId)?.status, 'retired');
   });
 
-  it('makes the next authority before certificates would be cut short', async () => {
+  it('creates the next CA before certificate lifetimes would be shortened', async () => {
     const renew = (day: number) => renewAuthorities(gateway.ports, ca(), meta({ atMs: AT + day * DAY }));
     assert.deepEqual(await renew(2_700), []);
     assert.deepEqual(await renew(2_900), ['people', 'servers']);
@@ -62,14 +64,14 @@ describe('renewal without a mail', () => {
     assert.deepEqual(await renew(2_900), []);
   });
 
-  it('gives new certificates to those whose authority was revoked', async () => {
+  it('issues new certificates to users whose CA was revoked', async () => {
     const later = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY });
     await ca().enrol({ address: 'reader@example.org', name: '' }, later());
     await ca().createIssuing('people', later());
     const renew = () =>
       renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
     await catchUp();
-    const before = await renew(); // Whose certificates have ended meanwhile.
+    const before = await renew(); // Users whose certificates have expired meanwhile.
     await catchUp();
     const revoked = (await readAuthority(gateway.ports, 'people-2'))!.facts.sha256;
     await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY }));

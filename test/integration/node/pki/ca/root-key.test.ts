@@ -1,5 +1,6 @@
 /**
- * The root's key in a safe: destroyed here only when the saved file holds it, and back for an hour.
+ * The offline root key: destroyed here only if the exported file contains it, and loaded again for an hour.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -22,7 +23,7 @@ let saved: Uint8Array;
 
 before(async () => {
   gateway = await scratchGateway();
-  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // A root that issues by itself, as gateways made it before.
+  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // A root that issues directly, as earlier versions created it.
   await ca().ensure(meta());
   delete process.env.SEALGATE_TEST_READS_FORMAT;
 });
@@ -32,7 +33,7 @@ const ca = () => certificateAuthority(gateway.ports, SETTINGS);
 const root = async () => (await readAuthority(gateway.ports)) ?? assert.fail('no root');
 
 describe("the root's private key", () => {
-  it('is saved as a file, and stays here while nothing shows that the file is good', async () => {
+  it('is exported to a file, and stays here until the file is proven good', async () => {
     const file = await ca().rootKey.save(password, meta());
     saved = file.kind === 'done' ? file.value : assert.fail(file.refusal);
     await assert.rejects(ca().rootKey.remove({ p12: saved, password: 'wrong' }, meta()), {
@@ -49,7 +50,7 @@ describe("the root's private key", () => {
     assert.equal((await root()).state.keyIsAway, undefined);
   });
 
-  it('is destroyed; what it did is done by authorities below, and its list lasts for almost a year', async () => {
+  it('is destroyed, after which the issuing CAs take over and its CRL lasts almost a year', async () => {
     assert.equal((await ca().rootKey.remove({ p12: saved, password }, meta())).kind, 'done');
     const { state, facts } = await root();
     assert.equal(state.keyIsAway, true);
@@ -63,12 +64,12 @@ describe("the root's private key", () => {
     assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'people-1');
     const enrolled = await ca().enrol({ address: 'alice@example.org', name: '' }, meta());
     assert.equal(enrolled.kind, 'done');
-    // The others' lists go on by themselves.
+    // The other CRLs are still renewed automatically.
     assert.equal(await ca().ensureCrl(meta({ atMs: AT + 5 * DAY })), true);
     assert.equal((await root()).state.crl!.number, state.crl!.number);
   });
 
-  it('comes back for an hour, makes an authority and revokes one', async () => {
+  it('is loaded for an hour, creates a CA and revokes one', async () => {
     await assert.rejects(ca().createIssuing('people', meta()), { code: 'no-such-key' });
     const lent = await ca().rootKey.lend({ p12: saved, password }, meta());
     assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });

@@ -1,5 +1,6 @@
 /**
- * Certificates of our own TLS servers: issued on request for our name only, renewed in time, not without end.
+ * Certificates for our own TLS servers: issued on request for our name only, renewed in time, and rate-limited.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -31,7 +32,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
 const second = join(folder, 'second');
 let gateway: ScratchGateway;
 let nowMs = AT;
-let others = 0; // Of the authorities themselves.
+let others = 0; // The CAs' own certificates.
 const stops: (() => void)[] = [];
 
 before(async () => {
@@ -56,7 +57,7 @@ const issued = async (): Promise<number> =>
 describe('a server of the gateway', () => {
   const told: X509Certificate[] = [];
 
-  it('gets a certificate for the name of the gateway', async () => {
+  it("gets a certificate for the gateway's name", async () => {
     keep('mx.example.org', [folder, second]);
     stops.push(followCertificate(folder, log, ({ cert }) => void told.push(new X509Certificate(cert))));
     await until(
@@ -69,7 +70,7 @@ describe('a server of the gateway', () => {
     assert.equal(await issued(), others + 1);
   });
 
-  it('gets another one, for another key, a month before the end', async () => {
+  it('gets a new one, for a new key, a month before expiry', async () => {
     nowMs = AT + 59 * DAY;
     const first = readFileSync(publicKeyPath(folder), 'utf8');
     nowMs = AT + 61 * DAY;
@@ -82,7 +83,7 @@ describe('a server of the gateway', () => {
     assert.ok((told[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY);
   });
 
-  it('gets only so many a day, however often it asks', async () => {
+  it('gets only a limited number per day, however often it asks', async () => {
     const before = await issued();
     nowMs = AT + 70 * DAY;
     for (let round = 0; round < 5; round++) {
@@ -102,7 +103,7 @@ describe('a server of the gateway', () => {
       WAIT_MS,
       () => 'no request',
     );
-    // Folders have their turn one after the other: when the second one is served, the first one was looked at.
+    // Folders are handled in order, so once the second is served, the first has been checked.
     let served = false;
     stops.push(
       followCertificate(second, log, () => {
@@ -123,7 +124,7 @@ describe('a server of the gateway', () => {
     );
   });
 
-  it('has no name but a host name', async () => {
+  it('can only have a host name', async () => {
     const own = (await readAuthority(gateway.ports)) ?? assert.fail('no authority');
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const request = {

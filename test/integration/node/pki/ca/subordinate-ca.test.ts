@@ -1,5 +1,6 @@
 /**
- * An authority below the company's own root, which is run by the real OpenSSL.
+ * An issuing CA under the company's own root, which the real OpenSSL runs.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -36,7 +37,7 @@ const certificate = (name: string): X509Certificate => {
   return readCertificate(readFileSync(join(folder, `${name}.der`)));
 };
 
-/** `openssl ca` with a policy of its own, as a company runs it. */
+/** `openssl ca` with its own policy, as a company would run it. */
 const CONFIG = `
 [ca]
 default_ca=company
@@ -84,8 +85,8 @@ function signed(as: 'issuing' | 'person'): X509Certificate {
   return certificate(`${as}.pem`);
 }
 
-describe("an authority below the company's root", () => {
-  it('asks with a request that OpenSSL reads and verifies', async () => {
+describe("a CA under the company's root", () => {
+  it('creates a CSR that OpenSSL reads and verifies', async () => {
     const { request, authorityId } = await ca().requestAuthority(now());
     assert.equal(authorityId, 'people-2');
     writeFileSync(join(folder, 'request.pem'), requestPem(fromBase64Url(request)));
@@ -94,7 +95,7 @@ describe("an authority below the company's root", () => {
     assert.match(shown, /CA:TRUE, pathlen:0/);
   });
 
-  it('is refused with the reason when the certificate is none for an authority, or comes alone', async () => {
+  it('is rejected with the reason if the certificate is not a CA certificate, or lacks its chain', async () => {
     const refusal = async (...certificates: X509Certificate[]): Promise<string> => {
       const result = await ca().installAuthority(certificates, now());
       return result.kind === 'refused' ? result.why : assert.fail('installed');
@@ -108,7 +109,7 @@ describe("an authority below the company's root", () => {
     assert.match(await refusal(root), /matches the key of a CSR/);
   });
 
-  it('issues from then on; who knows the company root believes it', async () => {
+  it('issues from then on, and trusting the company root covers it', async () => {
     const [root, own] = [certificate('root.pem'), certificate('issuing.pem')];
     const installed = await ca().installAuthority([root, own], now());
     assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });

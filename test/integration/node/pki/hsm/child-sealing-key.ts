@@ -1,4 +1,7 @@
-/** A program for strace: has a token make a sealing key, and writes `made` when it has answered. Words: settings as JSON, a scratch file. */
+/**
+ * Run under strace: has a token generate a sealing key, and prints `made` once it has responded. Arguments: the
+ * settings as JSON, and a scratch file.
+ */
 import { writeSync } from 'node:fs';
 import pino from 'pino';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';

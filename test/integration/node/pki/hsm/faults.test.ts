@@ -1,6 +1,7 @@
 /**
- * Tokens that are slow, gone, locked or poor. SoftHSM has none of these faults: a module of ours stands between (faulty-module.c)
- * and delays or refuses calls; PINs and their count are SoftHSM's own.
+ * Tokens that are slow, absent, locked or limited. SoftHSM has none of these faults, so our own module
+ * (faulty-module.c) sits in between and delays or fails calls. PINs and their retry counter are SoftHSM's own.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -43,7 +44,7 @@ function open(made: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): 
 
 const P256 = { type: 'ec', curve: 'P-256' } as const;
 
-/** More at once than there are sessions. */
+/** More concurrent requests than there are sessions. */
 async function signMany(token: Token, { uri }: HsmKey): Promise<void> {
   const request = { uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) } as const;
   await Promise.all(Array.from({ length: 4 * SESSIONS }, () => token.sign(request)));
@@ -65,8 +66,8 @@ afterEach(async () => {
 });
 after(() => soft.remove());
 
-describe('a token with faults', () => {
-  it('that was pulled out serves again when it is back, without anybody', async () => {
+describe('a faulty token', () => {
+  it('that was unplugged works again automatically when it is back', async () => {
     const token = open(soft.makeToken('loose'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -89,7 +90,7 @@ describe('a token with faults', () => {
     }
   });
 
-  it('that was away signs with the key that is meant, in every session', async () => {
+  it('that was absent signs with the right key in every session', async () => {
     const token = open(soft.makeToken('many'));
     const algorithm = { type: 'ec', curve: 'P-256' } as const;
     const keys: HsmKey[] = [];
@@ -108,12 +109,12 @@ describe('a token with faults', () => {
       faulty.be('gone 1');
       await assert.rejects(signAll(keys.slice(0, 1)), refuses('unavailable'));
       faulty.be();
-      keys.push(...keys.splice(0, 2)); // Handles are counted anew, in another order.
+      keys.push(...keys.splice(0, 2)); // Handles are reassigned in a different order.
       await signAll([...keys].reverse());
     }
   });
 
-  it('that is initialised later than the gateway was started is found', async () => {
+  it('that is initialised after the gateway has started is found', async () => {
     const token = open({ ...soft.makeToken('there'), label: 'later' });
     const { state, missing } = await token.status({});
     assert.equal(state, 'absent');
@@ -122,7 +123,7 @@ describe('a token with faults', () => {
     assert.equal((await token.status({})).state, 'ready');
   });
 
-  it('that is slow says so in time, and serves others meanwhile', async () => {
+  it('that is slow times out promptly, and serves other requests meanwhile', async () => {
     const token = open(soft.makeToken('slow'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -136,7 +137,7 @@ describe('a token with faults', () => {
     await sign();
   });
 
-  it('is not asked twice with a PIN that it has refused, nor by the next process', async () => {
+  it('is never given a rejected PIN twice, not even by the next process', async () => {
     const made = soft.makeToken('wrong');
     writeFileSync(made.pinFile, '999999');
     const token = open(made);
@@ -145,12 +146,12 @@ describe('a token with faults', () => {
     const next = open(made);
     assert.equal((await next.status({})).state, 'wrong-pin');
     assert.equal((await next.unlock({ pin: '888888' })).state, 'wrong-pin');
-    await assert.rejects(next.sealingKeys({}), /will not be retried/); // Neither this one nor that of the file.
+    await assert.rejects(next.sealingKeys({}), /will not be retried/); // Neither this PIN nor the one in the file.
     assert.equal((await next.unlock({ pin: made.pin })).state, 'ready');
     assert.deepEqual(await next.sealingKeys({}), []);
   });
 
-  it('that takes long to refuse a PIN is not given it again meanwhile', async () => {
+  it('that is slow to reject a PIN is not given it again meanwhile', async () => {
     const made = soft.makeToken('lazy');
     writeFileSync(made.pinFile, '999999');
     faulty.be('login 1500');
@@ -165,7 +166,7 @@ describe('a token with faults', () => {
     assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
   });
 
-  it('whose module hangs when it is to look for tokens is told so in time', async () => {
+  it('whose module hangs while listing tokens times out promptly', async () => {
     const token = open(soft.makeToken('stuck'), 1000);
     const pool = pools.at(-1)!;
     await until(
@@ -187,7 +188,7 @@ describe('a token with faults', () => {
     assert.equal(pool.isStuck(0), false);
   });
 
-  it('behind a connection for each thread logs in on each, and mends all of them while it is busy', async () => {
+  it('with one connection per thread logs in on each, and repairs all of them while it is busy', async () => {
     faulty.be('line 1');
     const token = open(soft.makeToken('remote'), 20_000);
     const key = await token.generate({ id: 'a', algorithm: P256 });
@@ -198,7 +199,7 @@ describe('a token with faults', () => {
     faulty.be();
   });
 
-  it('that gives few sessions, or none that writes, signs with those that it gives', async () => {
+  it('that allows few sessions, or no read-write session, signs with those that it allows', async () => {
     const made = soft.makeToken('narrow');
     const token = open(made, 20_000);
     faulty.be('full 1');
@@ -214,7 +215,7 @@ describe('a token with faults', () => {
     faulty.be();
   });
 
-  it('whose login has ended logs in again, whatever its module calls that', async () => {
+  it('whose login has ended logs in again, whichever error its module returns', async () => {
     const token = open(soft.makeToken('vague'), 20_000);
     const { uri } = await token.generate({ id: 'a', algorithm: P256 });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -225,7 +226,7 @@ describe('a token with faults', () => {
     faulty.be();
   });
 
-  it('that cannot be used says why in its status', async () => {
+  it('that cannot be used gives the reason in its status', async () => {
     const made = soft.makeToken('twin');
     soft.makeToken('twin');
     const why = async (token: Token) => (await token.status({})).missing ?? '';
@@ -233,7 +234,7 @@ describe('a token with faults', () => {
     assert.match(await why(open(made, 20_000, made.pinFile)), /hsm\.module cannot be loaded/);
   });
 
-  it("of whose pairs a vendor's tool has deleted one half uses no key for another", async () => {
+  it("never uses the wrong key after a vendor's tool has deleted half of a key pair", async () => {
     const made = soft.makeToken('halved');
     const token = open(made, 20_000);
     await token.generate({ id: 'a', algorithm: P256 });
@@ -262,14 +263,14 @@ describe('a token with faults', () => {
     tool.p11.C_CloseSession(tool.handle);
   });
 
-  it('leaves one mark of a refused PIN, however often that was typed', () => {
+  it('leaves one marker for a rejected PIN, however often it was entered', () => {
     const path = join(soft.folder, 'marks');
     for (let time = 0; time < 3; time++) refusedPins(path).add('999999');
     assert.equal(readFileSync(path, 'utf8').split('\n').length, 1);
     assert.equal(refusedPins(path).has('999999'), true);
   });
 
-  it('takes a PIN that was corrected in its file', async () => {
+  it('accepts a PIN that was corrected in its file', async () => {
     const made = soft.makeToken('corrected');
     writeFileSync(made.pinFile, '999999');
     const token = open(made);
@@ -278,7 +279,7 @@ describe('a token with faults', () => {
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
-  it('takes the PIN of its file when the typed one was changed since', async () => {
+  it('uses the PIN in its file if the entered one has been changed since', async () => {
     const made = soft.makeToken('changed');
     const token = open(made);
     assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
@@ -292,7 +293,7 @@ describe('a token with faults', () => {
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
-  it('whose module fails at everything is not called ready, and serves again by itself', async () => {
+  it('whose module fails every call is not reported as ready, and recovers automatically', async () => {
     const token = open(soft.makeToken('files'));
     assert.equal((await token.status({})).state, 'ready');
     faulty.be('broken 1');
@@ -302,7 +303,7 @@ describe('a token with faults', () => {
     assert.equal((await token.status({})).state, 'ready');
   });
 
-  it('is found by its name and opened by the PIN as people write them', async () => {
+  it('is found by its name and unlocked by its PIN in the forms that people write them', async () => {
     const made = soft.makeToken('Köln Süd 1');
     const { pin } = made;
     writeFileSync(made.pinFile, `${pin}\n${pin}\n`);
@@ -315,7 +316,7 @@ describe('a token with faults', () => {
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
-  it('without raw RSA reads the padding itself, and every fault gets random octets', async () => {
+  it('without raw RSA checks the padding itself, and every failure yields random bytes', async () => {
     faulty.be(`lacks ${CKM_RSA_X_509}`);
     const token = open(soft.makeToken('poor'));
     assert.deepEqual((await token.status({})).lacks, []);
@@ -337,7 +338,7 @@ describe('a token with faults', () => {
       seen.add(answer.toString('hex'));
     }
     assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
-    faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It says the same then as of a wrong padding.
+    faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.
     await assert.rejects(ask(ciphertext), refuses('unavailable'));
     faulty.be(`lacks ${CKM_RSA_X_509}`);
     assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);

@@ -1,4 +1,7 @@
-/** The `hsm` process as `keys` and an administrator meet it: started by its settings, asked over its sockets and by commands. */
+/**
+ * The `hsm` process as `keys` and an administrator use it: started from its settings, and called over its sockets and
+ * by commands.
+ */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -22,12 +25,12 @@ interface Gateway {
   readonly made: SoftToken;
   readonly layout: Layout;
   readonly config: string;
-  /** `sealgate hsm …`, with this on its standard input. */
+  /** Runs `sealgate hsm …` with this on its standard input. */
   command(words: readonly string[], typed?: string): Promise<string>;
 }
 
 let soft: SoftHsm;
-/** What ends each. */
+/** The function that stops each one. */
 const running: (() => Promise<void>)[] = [];
 
 async function gateway(name: string, settings: (made: SoftToken) => object): Promise<Gateway> {
@@ -37,7 +40,7 @@ async function gateway(name: string, settings: (made: SoftToken) => object): Pro
   writeFileSync(config, JSON.stringify({ node: name, data, hsm: settings(made) }));
   const stopped = new AbortController();
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-  /** Again when it ends by itself, as the supervisor does: SoftHSM can take its process with it. */
+  /** Restarts it if it exits, as the supervisor does, because SoftHSM can crash its process. */
   const start = (): void => {
     const child = spawn(process.execPath, [MAIN, 'hsm', '--config', config], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -78,7 +81,7 @@ after(async () => {
 });
 
 describe('the hsm process', () => {
-  it('is asked for while no gateway runs: the command says so', async () => {
+  it('is reported as not responding by a command while no gateway runs', async () => {
     const config = join(soft.folder, 'stopped.yaml');
     const hsm = { module: soft.module, token: 'any' };
     writeFileSync(config, JSON.stringify({ data: join(soft.folder, 'stopped'), hsm }));
@@ -87,7 +90,7 @@ describe('the hsm process', () => {
     assert.match(err, /start the gateway/);
   });
 
-  it('has the files of SoftHSM on the disk before it says that a key is made', async () => {
+  it("syncs SoftHSM's files to disk before it reports that a key was generated", async () => {
     const trace = join(soft.folder, 'trace');
     const calls = 'trace=fsync,write,writev';
     const strace = ['-f', '--seccomp-bpf', '-y', '-e', calls, '-o', trace, process.execPath];
@@ -108,7 +111,7 @@ describe('the hsm process', () => {
     }
   });
 
-  it('gives a sealing key to another token while the security officer trusts that one, not before and not after', async () => {
+  it('shares a sealing key with another token only while the security officer trusts that token', async () => {
     const library = join(soft.folder, 'installed-later.so');
     const [one, two] = await Promise.all([
       gateway('one', ({ settings }) => settings),
@@ -146,7 +149,7 @@ describe('the hsm process', () => {
 
       const forKey = await second.wrappingKey({});
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
-      const user = one.made.pin; // Not the security officer's.
+      const user = one.made.pin; // Not the security officer's PIN.
       assert.throws(() => trustKey(one.made.settings, user, forKey), /rejected the security officer PIN/);
       const key = Buffer.from(forKey).toString('base64');
       const trusted = await one.command(['trust', key], `${one.made.soPin}\n`);

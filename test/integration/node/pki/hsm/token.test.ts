@@ -1,4 +1,4 @@
-/** Keys in a token: SoftHSM is the module, OpenSSL (by Node) the other side. */
+/** Keys in a token. SoftHSM is the module, and OpenSSL (through Node) is the other side. */
 import assert from 'node:assert/strict';
 import {
   constants,
@@ -48,14 +48,14 @@ after(async () => {
 });
 
 describe('a token', () => {
-  it('says who it is, and that nothing is lacking', async () => {
+  it('reports its identity, and that it lacks nothing', async () => {
     const status = await token.status({});
     assert.equal(status.state, 'ready');
     assert.equal(status.token?.label, 'gateway-1');
     assert.deepEqual(status.lacks, []);
   });
 
-  it('decrypts with a key that has taken the name of a removed one', async () => {
+  it('decrypts with a key that reuses the name of a removed one', async () => {
     const secret = randomBytes(32);
     for (const bits of [2048, 3072] as const) {
       const { uri, publicKey } = await token.generate({ id: 'again', algorithm: { type: 'rsa', bits } });
@@ -69,7 +69,7 @@ describe('a token', () => {
     }
   });
 
-  it('seals under a name, and opens under no other', async () => {
+  it('seals under a name, and unseals under no other', async () => {
     await token.makeSealingKey({ id: 'cluster/1' });
     await token.makeSealingKey({ id: 'cluster/1' });
     assert.deepEqual(await token.sealingKeys({}), ['cluster/1']);
@@ -83,7 +83,7 @@ describe('a token', () => {
     await assert.rejects(token.open({ id: 'cluster/1', name: 'a', sealed }), refuses('no-such-key'));
   });
 
-  it('that gives a sealing key to anybody with the PIN is found out', async () => {
+  it('that releases a sealing key to anyone with the PIN is detected', async () => {
     assert.equal(
       await token.makeSealingKey({ id: 'guarded' }).then(() => token.guard({ id: 'guarded' })),
       null,
@@ -101,7 +101,7 @@ describe('a token', () => {
     await token.removeSealingKey({ id: 'guarded' });
   });
 
-  it('signs with RSA by each scheme', async () => {
+  it('signs with each RSA scheme', async () => {
     const key = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
     const again = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
     assert.deepEqual(again, key);
@@ -121,7 +121,7 @@ describe('a token', () => {
     );
   });
 
-  it('unwraps keys of mails, and answers random octets to a wrong padding', async () => {
+  it('unwraps message keys, and returns random bytes for bad padding', async () => {
     const { publicKey, uri } = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
     const key = spki(publicKey);
     const secret = randomBytes(32);
@@ -148,7 +148,7 @@ describe('a token', () => {
     }
   });
 
-  it('signs and agrees on secrets with keys on curves', async () => {
+  it('signs and agrees on secrets with elliptic curve keys', async () => {
     const tbs = Buffer.from('a mail');
     for (const curve of ['P-256', 'P-384', 'P-521'] as const) {
       const { publicKey, uri } = await token.generate({ id: curve, algorithm: { type: 'ec', curve } });
@@ -165,7 +165,7 @@ describe('a token', () => {
     assert.ok(verify(null, tbs, spki(publicKey), signature));
   });
 
-  it('forgets a key that is removed, in every session', async () => {
+  it('forgets a removed key in every session', async () => {
     const { uri } = await token.generate({ id: 'gone', algorithm: { type: 'ec', curve: 'P-256' } });
     const ask = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await Promise.all([ask(), ask(), ask()]);
@@ -175,7 +175,7 @@ describe('a token', () => {
       await assert.rejects(ask(), refuses('no-such-key'));
   });
 
-  it('that is a copy has the keys, and another serial number', async () => {
+  it('that is a copy has the keys, but another serial number', async () => {
     const { uri } = await token.generate({ id: 'copied', algorithm: { type: 'ec', curve: 'P-256' } });
     const old = uri.replace(/token=[^;]+;serial=[^;]+/, 'token=old;serial=ffff');
     assert.notEqual(old, uri);
@@ -183,7 +183,7 @@ describe('a token', () => {
     assert.ok(await token.sign({ uri: old, scheme, tbs: Buffer.alloc(1) }));
   });
 
-  it('refuses a key of another token', async () => {
+  it('rejects a key from another token', async () => {
     const uri = `pkcs11:serial=ffff;id=${createHash('sha1').update('x').digest('hex')};type=private`;
     const request = { uri, scheme: { scheme: 'ed25519' } as const, tbs: Buffer.alloc(1) };
     await assert.rejects(token.sign(request), refuses('no-such-key'));

@@ -1,5 +1,6 @@
 /**
- * The keys process as part of a cluster: the cluster key of another gateway, and the cluster's own authorities.
+ * The keys process in a cluster: receiving the cluster key from another gateway, and the cluster's own CAs.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -38,25 +39,25 @@ before(async () => {
 });
 after(() => first.stop());
 
-/** A second gateway's data folder, a member of the cluster, over the same vault. */
+/** The data folder of a second cluster member, on the same vault. */
 function secondGateway() {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-keys-'));
   const layout = layoutOf(root);
   mkdirSync(layout.cluster);
-  writeFileSync(layout.clusterFile, '{}'); // Its being there is what counts.
+  writeFileSync(layout.clusterFile, '{}'); // Only its existence matters.
   const identity = async () => ({ node: SECOND, publicKey: new Uint8Array(32), clusterId: 'test' });
   return { layout, ledger: { ...ledger, identity }, remove: () => rmSync(root, { recursive: true }) };
 }
 
 describe('a gateway that has joined', () => {
-  it('never makes a cluster key of its own', async () => {
+  it('never generates its own cluster key', async () => {
     const { layout, ledger: own, remove } = secondGateway();
     await assert.rejects(runKeys(layout, own, log), /has not received the cluster key/);
     assert.equal(ledger.values.has(`cluster-key/${SECOND}`), false);
     remove();
   });
 
-  it('opens what the first one sealed, once that has given it the cluster key', async () => {
+  it('decrypts what the first gateway sealed, once it has received the cluster key', async () => {
     const made = await first.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
@@ -64,7 +65,7 @@ describe('a gateway that has joined', () => {
     });
     recordKey(ledger, placeOf('k1'), made.secret);
     const { layout, ledger: own, remove } = secondGateway();
-    // It makes its node key at its first attempt; the joining gateway tells the public half.
+    // It generates its node key on the first attempt, and the joining gateway sends the public half.
     await runKeys(layout, own, log).catch(() => {});
     const nodeKey = rawPublicKey(loadNodeKey(layout.keys));
     await first.keys.giveClusterKey({ node: SECOND, nodeKey });
@@ -80,7 +81,7 @@ describe('a gateway that has joined', () => {
   });
 });
 
-describe('an authority of the cluster', () => {
+describe('a cluster CA', () => {
   it('signs with a key of its series, the same after a restart', async () => {
     const authority = { authority: 'peer', series: 1 } as const;
     const spki = await first.keys.nodeAuthorityKey(authority);
@@ -93,7 +94,7 @@ describe('an authority of the cluster', () => {
     assert.notDeepEqual(other, spki);
   });
 
-  it('is asked by name only', async () => {
+  it('can only be requested by name', async () => {
     const request = { authority: 'mail', series: 1 } as never;
     await assert.rejects(first.keys.nodeAuthorityKey(request), { code: 'malformed' });
   });
@@ -102,7 +103,7 @@ describe('an authority of the cluster', () => {
 describe('a replaced cluster key', () => {
   const holderOf = async ({ keys }: RunningKeys) => ({ node: 'gateway-1', nodeKey: await keys.nodeKey({}) });
 
-  it('opens everything of before, and what a removed gateway knows opens nothing any more', async () => {
+  it('decrypts all earlier data, and the key that a removed gateway knows decrypts nothing any more', async () => {
     const own = memoryLedger();
     const running = await runningKeys(own);
     const { keys } = running;
@@ -127,14 +128,14 @@ describe('a replaced cluster key', () => {
     await running.restart();
     assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, 64);
     assert.deepEqual(await keys.replaceClusterKey({ replacement: 'r1', series: 1, holders }), { wrapped: 0 });
-    // The key that was given away before the replacement opens none of what stands now.
+    // The key that was handed out before the replacement decrypts none of the current values.
     own.values.set('cluster-key/gateway-1', before.get('cluster-key/gateway-1')!);
     await assert.rejects(running.restart(), { code: 'unavailable' });
     rmSync(running.layout.root, { recursive: true });
     keys.close();
   });
 
-  it('begins another key for spooled mails and another for marks; what was sealed before still opens', async () => {
+  it('starts new keys for spooled messages and for marks, and earlier data still decrypts', async () => {
     const own = memoryLedger();
     const running = await runningKeys(own);
     const { keys, layout } = running;
@@ -159,7 +160,7 @@ describe('a replaced cluster key', () => {
     await running.stop();
   });
 
-  it('is the same at each attempt while it cannot be given to all', async () => {
+  it('stays the same across attempts while it cannot be distributed to all', async () => {
     const own = memoryLedger();
     const running = await runningKeys(own);
     const holder = await holderOf(running);
@@ -189,7 +190,7 @@ describe('a replaced cluster key', () => {
     await running.stop();
   });
 
-  it('goes on after it broke off in any phase, and does not bring back what was erased', async () => {
+  it('resumes after an interruption in any phase, and does not restore erased data', async () => {
     for (const stopAt of [1, 2, 3, 4, 5, 6, 7]) {
       const own = memoryLedger();
       const running = await runningKeys(own);

@@ -12,7 +12,10 @@ const SESSIONS = 1;
 
 export interface GatewayToken {
   readonly hsm: HsmPort;
-  /** What the security officer does with `sealgate hsm trust`: another user of the token, so in a process of its own. */
+  /**
+   * What the security officer does with `sealgate hsm trust`. That is another user of the token, so it runs in a
+   * separate process.
+   */
   trust(publicKey: Uint8Array): void;
 }
 
@@ -40,7 +43,7 @@ export function gatewayTokens<Label extends string>(
     of: Object.fromEntries(made) as Record<Label, GatewayToken>,
     files: join(soft.folder, 'tokens'),
     async remove() {
-      // One after the other: SoftHSM may hang when two threads of a process finish with it at the same time.
+      // Sequentially: SoftHSM may hang if two threads of a process finalise it at the same time.
       for (const pool of pools) await pool.stop();
       soft.remove();
     },

@@ -1,5 +1,6 @@
 /**
- * The handles of a gateway follow its token (SoftHSM): when that is swapped, comes back, or is only away.
+ * A gateway's key handles follow its token (SoftHSM) when that is swapped, returns, or is only temporarily absent.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -58,7 +59,7 @@ async function make(keyId: string, gateway = 'gateway-1'): Promise<void> {
   await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
 }
 
-/** `keys` starts again, and reads the handles anew. */
+/** Restarts `keys`, which rereads the handles. */
 async function putIn(another: HsmPort): Promise<void> {
   token = another;
   await running.restart();
@@ -71,7 +72,7 @@ function lookAfter(ms: number) {
 
 before(async () => {
   running = await runningKeys(ledger, new Proxy(token, { get: (_, call) => Reflect.get(token, call) }));
-  // Making one takes the time of an RSA key; nothing here is wrapped.
+  // Generating one takes as long as an RSA key, and nothing here is wrapped.
   const wrappingKey = async () => new Uint8Array();
   Object.assign(empty.hsm, { wrappingKey });
 });
@@ -91,8 +92,8 @@ after(async () => {
   await tokens.remove();
 });
 
-describe('the handles of a gateway', () => {
-  it('go when its token is swapped for an empty one, and come back with it, each time; the keys are waited for', async () => {
+describe("a gateway's key handles", () => {
+  it('are removed whenever its token is swapped for an empty one, and return with it, while mail waits for the keys', async () => {
     const signed = () => running.keys.sign({ keyId: 'older', scheme, tbs });
     const key = createPublicKey({ key: Buffer.from(publicKeys.get('older')!), format: 'der', type: 'spki' });
     for (let round = 0; round < 2; round++) {
@@ -109,14 +110,14 @@ describe('the handles of a gateway', () => {
     }
   });
 
-  it('go within a day for a single key that was destroyed', async () => {
+  it('are removed within a day for a single destroyed key', async () => {
     await first.hsm.remove({ uri: 'pkcs11:id=older' });
     await putIn({ ...first.hsm, wrappingKey: empty.hsm.wrappingKey });
     await lookAfter(24 * 60 * MINUTE_MS);
     assert.deepEqual(reached(), ['newer']);
   });
 
-  it('go when the settings name no module any more', async () => {
+  it('are removed when the settings no longer name a module', async () => {
     const without = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
     const parts = { ledger, keys: without.keys, models: { ownKeys: ownKeys() } };
     await handleSearch(parts, () => nowMs)
@@ -125,7 +126,7 @@ describe('the handles of a gateway', () => {
     assert.deepEqual(reached(), []);
   });
 
-  it('go for another key of the same name, which opens no mail', async () => {
+  it('are removed for a different key with the same name, which decrypts no mail', async () => {
     await empty.hsm.generate({ id: 'newer', algorithm });
     await putIn(empty.hsm);
     await lookAfter(MINUTE_MS);
@@ -136,13 +137,13 @@ describe('the handles of a gateway', () => {
     });
   });
 
-  it('stay for keys that the module has and does not sign with', async () => {
+  it('are kept for keys that the module has but does not sign with', async () => {
     await putIn({ ...first.hsm, sign: () => Promise.reject(new HsmError('not-supported', 'no ECDSA')) });
     await search.check('all');
     assert.deepEqual(reached(), ['older', 'newer']);
   });
 
-  it('are found behind a key that the module fails on', async () => {
+  it('are still found after a key on which the module fails', async () => {
     for (const keyId of ['broken', 'sound']) await make(keyId, 'gateway-2');
     const sign: HsmPort['sign'] = (request) =>
       request.uri.includes('id=broken')
@@ -153,8 +154,8 @@ describe('the handles of a gateway', () => {
     assert.deepEqual(reached(), ['older', 'newer', 'sound']);
   });
 
-  // The last: SoftHSM does not find its tokens again.
-  it('stay while the files of the token are away, although it may seem empty then', async () => {
+  // Must be last: SoftHSM does not find its tokens again.
+  it("are kept while the token's files are absent, although it may then look empty", async () => {
     renameSync(tokens.files, `${tokens.files}-away`);
     await assert.rejects(lookAfter(MINUTE_MS), { code: 'unavailable' });
     await assert.rejects(search.check('all'), { code: 'unavailable' });

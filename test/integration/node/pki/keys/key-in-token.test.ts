@@ -1,5 +1,6 @@
 /**
- * The cluster key in the security modules of the gateways: moved in and out, and what opens without them.
+ * The cluster key in the gateways' HSMs: moving it in and out, and what can be decrypted without them.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -81,8 +82,8 @@ const withToken = (ledger: MemoryLedger, { hsm }: Pick<GatewayToken, 'hsm'>) => 
   leads: async () => true,
 });
 
-describe('a gateway on its own', () => {
-  it('moves its key into the token and back; without the token nothing opens, with the old node key in hand', async () => {
+describe('a standalone gateway', () => {
+  it('moves its key into the token and back, and without the token even the old node key decrypts nothing', async () => {
     const ledger = memoryLedger();
     const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
     const publicKey = await addKey(ledger, running, 'before');
@@ -111,7 +112,7 @@ describe('a gateway on its own', () => {
     await assert.rejects(running.restart(null), /has none configured/);
 
     const { hsm: there } = made.of['gateway-1'];
-    const away = hsmClient(running.layout, 0); // Nobody answers.
+    const away = hsmClient(running.layout, 0); // Nothing responds.
     let isAway = true;
     const hsm = new Proxy(there, { get: (_, call) => Reflect.get(isAway ? away : there, call) });
     await running.restart(withToken(ledger, { hsm }));
@@ -147,7 +148,7 @@ describe('a gateway on its own', () => {
     await running.stop();
   });
 
-  it('keeps its key where it is when the token makes keys and cannot use them', async () => {
+  it('leaves its key in place if the token generates keys but cannot use them', async () => {
     const ledger = memoryLedger();
     const { hsm: there } = made.of['gateway-1'];
     const seal = async () => {
@@ -171,7 +172,7 @@ describe('a gateway on its own', () => {
     await running.stop();
   });
 
-  it('begins no move when the token says that it lacks what sealing needs', async () => {
+  it('starts no move if the token reports that it lacks what sealing needs', async () => {
     const ledger = memoryLedger();
     const { hsm: there } = made.of['gateway-1'];
     const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
@@ -184,7 +185,7 @@ describe('a gateway on its own', () => {
     await running.stop();
   });
 
-  it('goes on with a move that was killed at any write to the vault, in both directions', async () => {
+  it('resumes a move that was killed at any write to the vault, in both directions', async () => {
     const ledger = memoryLedger();
     const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
     await until(
@@ -223,7 +224,7 @@ describe('a gateway on its own', () => {
   });
 });
 
-/** From the write `stopAt` on none gets through, as if the process was killed there. */
+/** From write `stopAt` on, nothing gets through, as if the process had been killed there. */
 function killedAt(ledger: MemoryLedger, stopAt: number): { readonly isDown: boolean; over(): void } {
   const { put, replace } = ledger.vault;
   let writes = 0;
@@ -271,7 +272,7 @@ describe('gateways with a token each', () => {
   const missing = async () => missingForTokens(await stateOf(ledger), Object.keys(running));
   const trust = async (on: Name, of: Name) => made.of[on].trust(await made.of[of].hsm.wrappingKey({}));
 
-  /** A member whose keys process has made its node key; `welcome` is what the others do then. */
+  /** A member whose keys process has generated its node key; `welcome` is what the others then do. */
   const joined = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
     runningKeys(ledgerOf(node), null, tokenOf(node), async (layout) => {
       mkdirSync(layout.cluster);
@@ -293,7 +294,7 @@ describe('gateways with a token each', () => {
     );
   });
 
-  it('say whose key is to be marked as trusted where, and move nothing before', async () => {
+  it('say which key must be trusted where, and move nothing until then', async () => {
     const untrusted = [
       { node: 'gateway-1', missing: 'trust', of: 'gateway-2' },
       { node: 'gateway-2', missing: 'trust', of: 'gateway-1' },
@@ -313,7 +314,7 @@ describe('gateways with a token each', () => {
     );
   });
 
-  it('move the key from token to token; another one goes on when the first is killed', async () => {
+  it('move the key from token to token, and another gateway continues if the first is killed', async () => {
     const { 'gateway-1': first, 'gateway-2': second } = running as Record<Name, RunningKeys>;
     const publicKey = await addKey(ledger, first, 'shared');
     const killed = killedAt(ledger, 6);
@@ -336,7 +337,7 @@ describe('gateways with a token each', () => {
     }
   });
 
-  it('give it to a new gateway when its token is known and trusted', async () => {
+  it('give it to a new gateway once its token is known and trusted', async () => {
     const third = await joined('gateway-3', async (_, layout) => {
       const log = pino({ level: 'silent' });
       const started = runKeys(layout, ledgerOf('gateway-3'), log, undefined, null, tokenOf('gateway-3'));
@@ -353,7 +354,7 @@ describe('gateways with a token each', () => {
     assert.equal((await third.keys.sign({ keyId: 'shared', scheme, tbs })).length, 64);
   });
 
-  it('leave nothing in the vault that a token could take once more', async () => {
+  it('leave nothing in the vault that a token could import again', async () => {
     for (const node of ['gateway-1', 'gateway-2', 'gateway-3'] as const) {
       const nodeKey = loadNodeKey(running[node]!.layout.keys);
       const tokens = new TokenKeys(made.of[node].hsm);
@@ -366,7 +367,7 @@ describe('gateways with a token each', () => {
     }
   });
 
-  it('get no new key while the token of one is not trusted, and no token fills up meanwhile', async () => {
+  it('get no new key while one token is not trusted, and no token fills up meanwhile', async () => {
     const { keys } = running['gateway-1']!;
     const { hsm } = made.of['gateway-1'];
     const nodeKey = await keys.nodeKey({});
@@ -392,7 +393,7 @@ describe('gateways with a token each', () => {
     assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
   });
 
-  it('give it again to one whose token was replaced, when the new one is trusted', async () => {
+  it('give it again to a gateway whose token was replaced, once the new one is trusted', async () => {
     const { 'gateway-2': second } = running as Record<Name, RunningKeys>;
     await second.restart({ ...tokenOf('gateway-2'), hsm: made.of.replaced.hsm });
     const signed = () => second.keys.sign({ keyId: 'shared', scheme, tbs });

@@ -1,4 +1,4 @@
-/** A security module as the `keys` process sees it, that can be taken away: for what happens around it. */
+/** An in-memory HSM, as the `keys` process sees it, that can be made unavailable. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';

@@ -1,4 +1,4 @@
-/** Private P-256 keys as GnuPG 2.1.5 exported them, with a zero octet in front of the secret number. */
+/** Private P-256 keys as GnuPG 2.1.5 exported them, with a zero byte in front of the secret number. */
 import assert from 'node:assert/strict';
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -21,7 +21,7 @@ before(() => {
 });
 after(() => gnupg?.remove());
 
-/** `lock` makes what follows the public part out of the padded number. */
+/** `lock` turns the padded number into the data that follows the public part. */
 function padded(lock: (secret: Buffer) => Buffer): Buffer {
   const pieces = [...packetsOf(exported)].map(({ tag, start, body, end }) => {
     if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
@@ -61,7 +61,7 @@ const locked =
   };
 
 describe('a private key with a padded number', () => {
-  it('is the key that it was without the padding', async () => {
+  it('is the same key as without the padding', async () => {
     const right = await importOpenPgpKey(exported, '');
     for (const [key, passphrase] of [
       [padded(inClear), ''],
@@ -72,7 +72,7 @@ describe('a private key with a padded number', () => {
     }
   });
 
-  it('stays closed under another passphrase', async () => {
+  it('cannot be decrypted with another passphrase', async () => {
     await assert.rejects(importOpenPgpKey(padded(locked('geheim')), 'falsch'), { code: 'wrong-password' });
   });
 });

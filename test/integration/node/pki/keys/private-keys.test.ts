@@ -59,7 +59,7 @@ describe('the keys process', () => {
     [{ type: 'ed25519' }, { scheme: 'ed25519' }, null, {}],
   ];
   for (const [index, [algorithm, scheme, hash, options]] of signers.entries()) {
-    it(`makes a key and signs, also after a restart: ${algorithm.type} ${scheme.scheme} ${hash}`, async () => {
+    it(`generates a key and signs, also after a restart: ${algorithm.type} ${scheme.scheme} ${hash}`, async () => {
       const made = await make(`sign-${index}`, algorithm);
       const tbs = randomBytes(1000);
       const key = { key: publicKeyOf(made.publicKey), ...options };
@@ -107,7 +107,7 @@ describe('the keys process', () => {
     });
   }
 
-  it('unwraps RSA key transport; a wrong padding yields octets of the same length', async () => {
+  it('unwraps RSA key transport, and bad padding yields bytes of the same length', async () => {
     const made = await make('unwrap', { type: 'rsa', bits: 2048 });
     const key = publicKeyOf(made.publicKey);
     const secret = randomBytes(32);
@@ -130,7 +130,7 @@ describe('the keys process', () => {
     assert.deepEqual(Buffer.from(opened), secret);
   });
 
-  it('imports a PKCS#8 key, and refuses what is none, too short, or inconsistent', async () => {
+  it('imports a PKCS#8 key, and rejects one that is invalid, too short or inconsistent', async () => {
     const importKey = (keyId: string, pkcs8: Uint8Array) =>
       gateway.keys.importPrivateKey({ pkcs8, subject: SUBJECT, place: placeOf(keyId) });
     const good = generateKeyPairSync('rsa', { modulusLength: 2048 });
@@ -147,7 +147,7 @@ describe('the keys process', () => {
     await assert.rejects(importKey('bad-3', broken), { code: 'malformed' });
   });
 
-  it('takes keys from PKCS#12 files and gives them into one, as OpenSSL writes and reads them', async () => {
+  it('imports and exports PKCS#12 files that interoperate with OpenSSL', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-p12-'));
     try {
       const at = (name: string): string => join(folder, name);
@@ -187,7 +187,7 @@ describe('the keys process', () => {
     }
   });
 
-  it('refuses a key that is not there, of the wrong type, or recorded before', async () => {
+  it('rejects a key that is missing, of the wrong type, or already recorded', async () => {
     const tbs = randomBytes(10);
     const scheme = { scheme: 'ed25519' } as const;
     await assert.rejects(gateway.keys.sign({ keyId: 'nobody', scheme, tbs }), { code: 'no-such-key' });
@@ -196,7 +196,7 @@ describe('the keys process', () => {
     await assert.rejects(make('wrong-type', { type: 'x25519' }), { code: 'malformed' });
   });
 
-  it('checks every request before it looks at keys, and repeats nothing of it', async () => {
+  it('validates every request before it looks at keys, and echoes none of it', async () => {
     const bad = [
       { keyId: '../node.key', scheme: { scheme: 'ed25519' }, tbs: randomBytes(1) },
       { keyId: 'x', scheme: { scheme: 'md5' }, tbs: randomBytes(1) },

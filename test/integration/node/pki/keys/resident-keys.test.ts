@@ -1,5 +1,6 @@
 /**
- * Keys in a security module: used here, or by another gateway over the link; what happens while nobody reaches them.
+ * Keys in an HSM: used locally or through another gateway, and what happens while no gateway can reach them.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -49,7 +50,7 @@ before(async () => {
   const place = placeOf('resident');
   made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, place });
   publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
-  // Before it is recorded, too: its certificate is made first.
+  // Even before it is recorded, because its certificate is created first.
   await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
   recordResidentKey(ledger, place, made);
   await here.restart();
@@ -68,7 +69,7 @@ async function opens({ keys }: RunningKeys): Promise<void> {
   const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
   const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
   assert.deepEqual(Buffer.from(await keys.unwrapRsa({ ...request, ciphertext })), key);
-  // Wrong padding, another length, a number beyond the modulus: random octets each time, and no word.
+  // Bad padding, a wrong length, a number beyond the modulus: each yields random bytes, and no error.
   for (const wrong of [randomBytes(256).fill(0, 0, 1), Buffer.alloc(300, 7), Buffer.alloc(256, 255)]) {
     const [first, second] = await Promise.all(
       [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: wrong })),
@@ -78,13 +79,13 @@ async function opens({ keys }: RunningKeys): Promise<void> {
   }
 }
 
-describe('a key in a security module', () => {
-  it('signs and opens as any other, also after a restart', async () => {
+describe('a key in an HSM', () => {
+  it('signs and decrypts like any other, also after a restart', async () => {
     assert.equal(await signedBy(here), true);
     await opens(here);
   });
 
-  it('is never given out, and signs nothing weak', async () => {
+  it('is never exported, and makes no weak signature', async () => {
     const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
     await assert.rejects(here.keys.exportPkcs12({ keys, authorities: [], password: 'a' }), {
       code: 'key-stays',
@@ -93,7 +94,7 @@ describe('a key in a security module', () => {
     await assert.rejects(here.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), { code: 'wrong-key-type' });
   });
 
-  it('is waited for while the module is away, and nothing else signs', async () => {
+  it('is waited for while the module is unavailable, and no other key signs instead', async () => {
     module.isAway = true;
     await assert.rejects(signedBy(here), { code: 'unavailable' });
     const place = placeOf('another');
@@ -102,7 +103,7 @@ describe('a key in a security module', () => {
       subject: 'person/b@example.org',
       place,
     });
-    assert.ok(secret); // What needs no module goes on.
+    assert.ok(secret); // Operations that need no module continue.
     module.isAway = false;
     assert.equal(await signedBy(here), true);
   });
@@ -116,7 +117,7 @@ describe('a key in a security module', () => {
     await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
   });
 
-  it('is found in the token of a gateway that is gone, when that is in this one', async () => {
+  it('is found when the token of a lost gateway is moved to this one', async () => {
     const place = placeOf('moved');
     const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, place });
     recordResidentKey(ledger, place, { ...moved, gateway: 'gateway-gone' });
@@ -125,13 +126,13 @@ describe('a key in a security module', () => {
     assert.equal((await here.keys.sign(request)).length, 64);
   });
 
-  it('cannot be used by a gateway on its own that does not reach it', async () => {
+  it('cannot be used by a standalone gateway that cannot reach it', async () => {
     await assert.rejects(signedBy(there), { code: 'unavailable' });
   });
 });
 
-describe('a gateway whose module has the key, and lacks the mechanism', () => {
-  it('asks another one that has the key', async () => {
+describe('a gateway whose module has the key but lacks the mechanism', () => {
+  it('asks another gateway that has the key', async () => {
     const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
     const opened = randomBytes(32);
     const resident = new HsmKeys({ node: 'gateway-1', hsm, ask: async () => opened });
@@ -150,7 +151,7 @@ describe('a gateway whose module has the key, and lacks the mechanism', () => {
   });
 });
 
-describe('a gateway of a cluster that does not reach the key', () => {
+describe('a cluster gateway that cannot reach the key', () => {
   let server: PeerServer;
   let client: PeerClient;
   let route: HsmKeyRoute;
@@ -183,16 +184,16 @@ describe('a gateway of a cluster that does not reach the key', () => {
     );
   });
 
-  it('has the operation done by one that does, and it is counted there', async () => {
+  it('has the operation done by a gateway that can, where it is counted', async () => {
     assert.equal(await signedBy(there), true);
     await opens(there);
-    const operations = 9; // With the one before that found nobody.
+    const operations = 9; // Including the earlier attempt that found nobody.
     assert.deepEqual(await there.keys.residentUse({}), { forwarded: { operations, failed: 1 }, asked: [] });
     const { asked } = await here.keys.residentUse({});
     assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
   });
 
-  it('has keys made there, too', async () => {
+  it('also has keys generated there', async () => {
     const place = placeOf('made-there');
     const { gateway, uri } = await there.keys.generateInHsm({
       algorithm: { type: 'ec', curve: 'P-256' },
@@ -201,7 +202,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     assert.deepEqual({ gateway, uri }, { gateway: 'gateway-1', uri: 'pkcs11:serial=1;id=made-there' });
   });
 
-  it('gets no operation with a key that is sealed in the log', async () => {
+  it('cannot forward an operation with a key that is sealed in the log', async () => {
     const place = placeOf('sealed');
     await here.keys.generate({
       algorithm: { type: 'rsa', bits: 2048 },
@@ -214,7 +215,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     });
   });
 
-  it('asks gateways that run before those that do not, and no witness or removed one', async () => {
+  it('asks running gateways first, and never a witness or a removed gateway', async () => {
     const members = [
       { node: 'dead', role: 'voter', alive: false },
       { node: 'gateway-2', role: 'voter', alive: true },
@@ -228,7 +229,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     });
   });
 
-  it('asks the next one when a module lacks the mechanism, and gives up only when all do', async () => {
+  it('asks the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
     const lacks = { status: 409, body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}') };
     const request: PeerClient['request'] = (node, asked) =>
       node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, asked);
@@ -242,7 +243,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     module.isAway = false;
   });
 
-  it('waits while the module there is away', async () => {
+  it('waits while the remote module is unavailable', async () => {
     module.isAway = true;
     await assert.rejects(signedBy(there), { code: 'unavailable' });
     module.isAway = false;

@@ -46,7 +46,7 @@ describe('secrets of the keys process', () => {
     return { privateKey, made };
   }
 
-  it('appear in no file, vault value, event or log line in clear (canary)', async () => {
+  it('never appear unencrypted in a file, vault value, event or log line (canary)', async () => {
     const { privateKey } = await imported('canary');
     const openPgp = await gateway.keys.generateOpenPgp({
       userId: { name: 'Alice', address: 'alice@example.org' },
@@ -83,24 +83,24 @@ describe('secrets of the keys process', () => {
     await assert.rejects(readPrivateKey({ binaryKey: sealed }));
   });
 
-  it('lie in files that only their owner may read', () => {
+  it('are stored in files that only their owner can read', () => {
     assert.equal(statSync(join(gateway.layout.keys, 'node.key')).mode & 0o777, 0o600);
   });
 
-  it('cannot be read any more once the data key of their subject is deleted', async () => {
+  it("become unreadable once their subject's data key is deleted", async () => {
     await imported('erased');
     await gateway.keys.sign({ keyId: 'erased', scheme, tbs });
     await ledger.vault.delete(`data-key/${SUBJECT}`);
     await gateway.restart();
     await assert.rejects(gateway.keys.sign({ keyId: 'erased', scheme, tbs }), { code: 'no-such-key' });
-    // A new secret of the same subject gets a new data key, which does not bring the old one back.
+    // A new secret for the same subject gets a new data key, which does not restore the old one.
     await imported('after-erasure');
     await gateway.restart();
     await gateway.keys.sign({ keyId: 'after-erasure', scheme, tbs });
     await assert.rejects(gateway.keys.sign({ keyId: 'erased', scheme, tbs }), { code: 'malformed' });
   });
 
-  it('do not open in another event, version, kind, or under another name in the vault', async () => {
+  it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
     const { made } = await imported('original');
     recordKey(ledger, placeOf('moved'), made.secret);
     recordKey(ledger, { ...placeOf('original'), kind: 'KeyImported' }, made.secret);
@@ -127,13 +127,13 @@ describe('secrets of the keys process', () => {
     stranger.close();
   });
 
-  it('stay where they are when the node key is another one: the process does not start', async () => {
+  it('are left untouched if the node key differs: the process does not start', async () => {
     const other = memoryLedger();
     for (const [name, value] of ledger.values) other.values.set(name, value);
     await assert.rejects(runningKeys(other), { code: 'unavailable' });
   });
 
-  it('of the cluster open spooled mails and mark the status, the same after a restart', async () => {
+  it('of the cluster decrypt spooled messages and authenticate the status, the same after a restart', async () => {
     const spool = readFileSync(gateway.layout.spoolPublicKey);
     const fileKey = randomBytes(32);
     const box = sealToPublicKey(spool, fileKey);
@@ -145,7 +145,7 @@ describe('secrets of the keys process', () => {
     await assert.rejects(gateway.keys.openSealedKey({ box: box.subarray(1) }), { code: 'malformed' });
   });
 
-  it('are waited for while the process restarts, but not for ever', async () => {
+  it('are waited for while the process restarts, but not forever', async () => {
     const impatient = keysClient(
       { ...gateway.layout, keysSocket: join(gateway.layout.root, 'none.sock') },
       1,

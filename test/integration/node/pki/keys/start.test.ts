@@ -54,7 +54,7 @@ describe('keys and ledger together', () => {
     await ledger.client().append([draft], { stream: place.stream, version: 0 });
   }
 
-  it('a key recorded as the domain records it signs after both were started again', async () => {
+  it('a key that is recorded as the domain records it still signs after both restart', async () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const keyId = randomUUID();
     const place = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };

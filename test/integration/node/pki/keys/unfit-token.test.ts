@@ -1,4 +1,4 @@
-/** Tokens that seem sound and are not: what the gateway says of them, and what it tells the log. */
+/** Tokens that look sound but are not: what the gateway reports, and what it records in the log. */
 import assert from 'node:assert/strict';
 import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,14 +37,14 @@ after(async () => {
 
 const tell = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
-describe('a token that ignores the guard of a key', () => {
+describe("a token that ignores a key's protection attributes", () => {
   const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
   const begin = (ledger: MemoryLedger) => {
     const command = { type: 'BeginKeyMove', to: 'token', gateways: [node], at: 1 } as const;
     return execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   };
 
-  it('is refused for the cluster key, with the reason', async () => {
+  it('is rejected for the cluster key, with the reason', async () => {
     faulty.be(IGNORES);
     const ledger = memoryLedger();
     await tell(ledger);
@@ -55,7 +55,7 @@ describe('a token that ignores the guard of a key', () => {
     assert.match(JSON.stringify(await begin(ledger)), /not-ready/);
   });
 
-  it('gets no key by a move that was begun for the token before it', async () => {
+  it('gets no key from a move that was started for its predecessor', async () => {
     const ledger = memoryLedger();
     await tell(ledger);
     assert.equal((await begin(ledger)).kind, 'done');
@@ -69,7 +69,7 @@ describe('a token that ignores the guard of a key', () => {
     assert.match(chore.problem, /lacks CKA_WRAP_WITH_TRUSTED/);
   });
 
-  it('will do when it wraps no key at all, and keeps nothing of the trial', async () => {
+  it('is acceptable if it wraps no key at all, and keeps nothing from the test', async () => {
     await tell(memoryLedger());
     const before = readdirSync(folder);
     faulty.be(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
@@ -77,20 +77,20 @@ describe('a token that ignores the guard of a key', () => {
     assert.deepEqual(readdirSync(folder), before);
   });
 
-  it('is not taken for a sound one when it goes away during the trial', async () => {
+  it('is not considered sound if it disappears during the test', async () => {
     faulty.be(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
     await assert.rejects(tell(memoryLedger()), { code: 'unavailable' });
   });
 });
 
-describe('SoftHSM whose folder is away for a moment', () => {
+describe('SoftHSM whose folder is briefly absent', () => {
   async function whileAway(path: string, ask: () => Promise<unknown>): Promise<void> {
     const away = join(soft.folder, 'away');
     renameSync(path, away);
     await ask().finally(() => renameSync(away, path));
   }
 
-  it('is not ready and not empty, whatever is asked first, and has its keys afterwards', async () => {
+  it('is neither ready nor empty, whichever call comes first, and has its keys afterwards', async () => {
     await hsm.makeSealingKey({ id: 'a' });
     const publicKey = await hsm.wrappingKey({});
     const seal = () => hsm.seal({ id: 'a', name: 'a', secret: Buffer.alloc(1) });

@@ -1,4 +1,4 @@
-/** Lists that certificates name in a directory, in parts, as changes and by somebody else: the process asks OpenLDAP. */
+/** CRLs that certificates locate in a directory: partitioned, delta and indirect. The process queries OpenLDAP. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { type ValidateClient, validateClient } from '#node/pki/revocation/client.ts';
@@ -53,7 +53,7 @@ async function statusOf({ certificate }: Made): Promise<string | undefined> {
   return (await client.statusOf(question))[0]?.kind;
 }
 
-it('a list in parts', async () => {
+it('a partitioned CRL', async () => {
   const [ann, ben] = [naming({ at: at('Part 1') }), naming({ at: at('Part 2') })];
   publish('Part 1', { at: at('Part 1') });
   publish('Part 2', { at: at('Part 2'), revoked: [ben.certificate] });
@@ -62,7 +62,7 @@ it('a list in parts', async () => {
   assert.equal(await statusOf(naming({ at: at('Part 3') })), 'unknown');
 });
 
-it('a list and its changes', async () => {
+it('a CRL and its delta', async () => {
   const [cyd, dan] = [naming({ at: at('Whole') }), naming({ at: at('Whole') })];
   publish('Whole', { number: 5, deltaAt: at('Changes', 'deltaRevocationList') });
   const changes = { number: 6, changesSince: 5, revoked: [dan.certificate] };
@@ -71,7 +71,7 @@ it('a list and its changes', async () => {
   assert.equal(await statusOf(dan), 'revoked');
 });
 
-it('a list that somebody signs for several authorities', async () => {
+it('an indirect CRL for several CAs', async () => {
   const point = { at: at('All'), crlIssuer: signer.certificate };
   const [eve, fay] = [naming(point), naming(point)];
   publish('All', { indirect: true, revoked: [fay.certificate] }, signer);

@@ -1,4 +1,4 @@
-/** What OCSP responders say, asked by the real fetching code; `openssl ocsp` answers. */
+/** OCSP responses from `openssl ocsp`, requested by the real fetching code. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -25,7 +25,7 @@ const asked = ocspClient({ exchange: (request) => guardedExchange(request, own) 
 const stops: (() => Promise<void>)[] = [];
 after(() => Promise.all(stops.map((stop) => stop())));
 
-/** People with certificates of `ca` whose responder signs as `signer`. */
+/** Users with certificates from `ca`, whose responder signs as `signer`. */
 async function served(signer: Made, options: readonly string[] = []) {
   const port = await freePort();
   const issue = () =>
@@ -68,7 +68,7 @@ describe('the CA itself as responder', () => {
       assert.equal((await say(certificate)).kind, 'revoked', String(status));
     }
   });
-  it('does not know a certificate, which is no answer', async () => {
+  it('does not know a certificate, which does not count as an answer', async () => {
     const answer = await say(people.unknown);
     assert.match(answer.kind === 'none' ? answer.why : '', /says that the certificate is unknown/);
   });
@@ -76,7 +76,7 @@ describe('the CA itself as responder', () => {
 
 describe('a responder that the CA has certified', () => {
   const certified = person(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
-  it('counts, named by its name or by its key', async () => {
+  it('is accepted, identified by name or by key', async () => {
     for (const options of [[], ['-resp_key_id']]) {
       const { good, revoked } = await served(certified, options);
       assert.equal((await say(good)).kind, 'good');
@@ -85,9 +85,9 @@ describe('a responder that the CA has certified', () => {
   });
 });
 
-describe('somebody else as responder', () => {
+describe('another party as responder', () => {
   const someone = person(ca, { name: 'Someone', ...valid });
-  it('does not count, though his certificate is of the same CA', async () => {
+  it('is not accepted, even with a certificate from the same CA', async () => {
     const { good } = await served(someone);
     const answer = await say(good);
     assert.match(answer.kind === 'none' ? answer.why : '', /is not signed by the CA/);

@@ -1,5 +1,6 @@
 /**
- * Issuers from where a certificate says they are: in each form that authorities publish, and nothing else.
+ * Fetching issuer certificates from the URL in a certificate: every format that CAs publish, and nothing else.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -47,7 +48,7 @@ async function issuersAt(path: string): Promise<string[]> {
 const hex = (...certificates: { readonly der: Uint8Array }[]): string[] =>
   certificates.map(({ der }) => Buffer.from(der).toString('hex'));
 
-/** By OpenSSL, as authorities make it. */
+/** Created by OpenSSL, as CAs do. */
 function p7c(form: 'DER' | 'PEM'): string {
   return inFolder((folder) => {
     const certificates = join(folder, 'certificates.pem');
@@ -70,14 +71,14 @@ describe('the certificate of an issuer', () => {
     assert.deepEqual((await issuersAt('/p7c')).sort(), hex(low, cross).sort());
     assert.deepEqual((await issuersAt('/p7c.pem')).sort(), hex(low, cross).sort());
   });
-  it('is fetched once for all who name its address', async () => {
+  it('is fetched once for all certificates with its URL', async () => {
     files.set('/shared', low.der);
     const together = await Promise.all([issuersAt('/shared'), issuersAt('/shared')]);
     const later = await issuersAt('/shared');
     assert.deepEqual([...together, later], [hex(low), hex(low), hex(low)]);
     assert.equal(asked.filter((path) => path === '/shared').length, 1);
   });
-  it('is none when it is a person’s, a page, or not there', async () => {
+  it('is not found if the URL has a user certificate, a web page or nothing', async () => {
     files.set('/person', person(top).certificate.der);
     files.set('/page', '<html>moved</html>');
     for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await issuersAt(path), [], path);

@@ -1,6 +1,6 @@
 /**
- * Each rule of RFC 5280 §6.3 for revocation lists, with what this gateway makes of it and what `openssl verify` does. Where
- * OpenSSL sees it otherwise, the row has the reason.
+ * Each rule of RFC 5280 §6.3 for CRLs, with the verdicts of this gateway and of `openssl verify`. Where OpenSSL
+ * disagrees, the row gives the reason.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -59,7 +59,7 @@ const odd = (critical: boolean): DerNode => extension('1.3.6.1.4.1.99999.1', int
 
 const broken = (type: string): DerNode => extension(type, integer(1));
 
-/** What is at an address, by whom. */
+/** What is served at a URL, and who signs it. */
 type Served = readonly [url: string, shape: CrlShape, by?: Made];
 type Row = readonly [
   rule: string,
@@ -151,7 +151,7 @@ const SCOPES: readonly Row[] = [
   ],
 ];
 
-/** Complete list 5, and what has changed since then. */
+/** Complete CRL 5, and its delta. */
 const changed = (complete: CrlShape, changes: CrlShape): readonly Served[] => [
   [ONE, { number: 5, deltaAt: CHANGES, ...complete }],
   [CHANGES, { ...since5, ...changes }],
@@ -170,7 +170,7 @@ const DELTAS: readonly Row[] = [
   ['§5.2.3 changes that a complete list has overtaken', 'good', ann, changed({ number: 7 }, revokes(ann))],
 ];
 
-/** AuthorityKeyIdentifier, by which OpenSSL finds him. */
+/** The AuthorityKeyIdentifier by which OpenSSL finds the signer. */
 const byKeyOf = ({ certificate }: Made): DerNode =>
   extension(
     OID.authorityKeyIdentifier,

@@ -1,4 +1,4 @@
-/** OCSP answers of the gateway about its own authorities' certificates, as `openssl ocsp` reads and verifies them. */
+/** The gateway's OCSP responses for certificates from its own CAs, read and verified by `openssl ocsp`. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,7 +46,7 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-/** What `openssl ocsp` prints, which trusts the root alone. */
+/** The output of `openssl ocsp`, which trusts only the root. */
 async function openssl(
   certificate: X509Certificate,
   issuer: X509Certificate,
@@ -74,23 +74,23 @@ async function questionAbout(certificate: X509Certificate, issuer: X509Certifica
   return readFileSync(file);
 }
 
-describe('an answer about a certificate of ours', () => {
+describe('a response about one of our certificates', () => {
   it('is good, and verified by the root', async () => {
     const said = await ask(alice, issuing);
     assert.match(said, /Response verify OK/);
     assert.match(said, /leaf\.pem: good/);
     assert.doesNotMatch(said, /WARNING/);
   });
-  it('names the certificate as it was asked for', async () => {
+  it('identifies the certificate as the request did', async () => {
     assert.match(await ask(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
   });
-  it('is revoked from the moment on that it was recorded', async () => {
+  it('is revoked from the moment that the revocation is recorded', async () => {
     const bob = await stage.enrolled('bob');
     assert.match(await ask(bob, issuing), /leaf\.pem: good/);
     await stage.authority.revoke(bob.sha256, 'keyCompromise', meta());
     assert.match(await ask(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
   });
-  it('is given about an authority in the name of the one above it', async () => {
+  it('about a CA is given in the name of its parent CA', async () => {
     assert.match(await ask(issuing, root), /Response verify OK .*leaf\.pem: good/);
   });
   it('does not vouch for what was never issued, whoever signed it', async () => {
@@ -107,7 +107,7 @@ describe('an answer about a certificate of ours', () => {
   });
 });
 
-describe('an answer about a partner’s certificate', () => {
+describe('a response about an external certificate', () => {
   const [from, to] = [Date.now() - DAY, Date.now() + 10 * DAY];
   const valid = { notBefore: from, notAfter: to };
   const partners = strangeRoot({ name: 'Partners', ...valid });
@@ -137,17 +137,17 @@ describe('an answer about a partner’s certificate', () => {
   });
   after(() => stop?.());
 
-  /** Who asks has to trust this gateway for it: it does not speak in the name of the partner's authority. */
+  /** The client must trust this gateway for it, because it does not speak for the external CA. */
   const askGateway = (certificate: X509Certificate): Promise<string> =>
     ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.responder));
 
-  it('is what his authority says', async () => {
+  it('repeats what its CA says', async () => {
     const [good, revoked, unknown] = people as [X509Certificate, X509Certificate, X509Certificate];
     assert.match(await askGateway(good), /Response verify OK .*leaf\.pem: good/);
     assert.match(await askGateway(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
     assert.match(await askGateway(unknown), /leaf\.pem: unknown/);
   });
-  it('is for the own network only', async () => {
+  it('is given only to the internal network', async () => {
     const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
     const request = await questionAbout(people[0]!, partners.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
@@ -156,8 +156,8 @@ describe('an answer about a partner’s certificate', () => {
   });
 });
 
-describe('by HTTP', () => {
-  it('a question can stand in the path, and the answer can be kept for an hour', async () => {
+describe('over HTTP', () => {
+  it('a request can be in the path, and the response can be cached for an hour', async () => {
     const question = (await questionAbout(alice, issuing)).toString('base64');
     for (const path of [question, encodeURIComponent(question)]) {
       const answer = await fetch(`${stage.url}${path}`);
@@ -167,7 +167,7 @@ describe('by HTTP', () => {
       assert.equal(typeof response === 'string' ? response : response.answers[0]?.status.kind, 'good');
     }
   });
-  it('what is no question gets a quick refusal', async () => {
+  it('an invalid request is rejected quickly', async () => {
     const status = async (path: string, init?: RequestInit): Promise<number> =>
       (await fetch(`${stage.url}${path}`, init)).status;
     assert.equal(await status('', { method: 'DELETE' }), 405);
@@ -177,13 +177,13 @@ describe('by HTTP', () => {
     const said = await fetch(stage.url, { method: 'POST', body: 'hello' });
     assert.equal(readOcspResponse(Buffer.from(await said.arrayBuffer())), 'malformed request');
   });
-  it('a question about an authority that is not known here is refused', async () => {
+  it('a request about an unknown CA is rejected', async () => {
     const stranger = strangeRoot({ name: 'Nobody' });
     assert.match(await ask(person(stranger).certificate, stranger.certificate), /unauthorized/);
   });
 });
 
-describe('the socket for strangers’ questions', () => {
+describe('the socket for public requests', () => {
   it('answers, and does nothing else', async () => {
     const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
     try {

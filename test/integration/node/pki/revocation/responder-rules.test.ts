@@ -1,6 +1,6 @@
 /**
- * Each rule of RFC 6960 for who may answer and which answer counts, with what this gateway makes of it and what `openssl ocsp`
- * does. Where OpenSSL sees it otherwise, the row has the reason.
+ * Each rule of RFC 6960 on who may respond and which response counts, with the verdicts of this gateway and of `openssl
+ * ocsp`. Where OpenSSL disagrees, the row gives the reason.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -34,7 +34,7 @@ import { accessTo } from '../../../../support/node/pki/revocation/openssl-respon
 import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const OF_RESPONDER = 'http://ca.example/responder.crl';
-const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` has no other time.
+const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` can only use the real time.
 const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
 const other = root({ name: 'Other CA', ...valid });
@@ -150,7 +150,7 @@ function openssl(respond: Respond): string {
       const { stdout, stderr } = spawnSync('openssl', all, { encoding: 'utf8' });
       return stderr + stdout;
     };
-    // Asked for a certificate, it puts a nonce of its own into the request: that is compared without.
+    // Given a certificate, it puts its own nonce into the request, so the comparison is made without one.
     if (!/Response verify OK/.test(run())) return 'unknown';
     const said = run('-no_nonce', '-issuer', authority, '-cert', file('leaf.pem', pem(ann.certificate.der)));
     return (!/times invalid/i.test(said) && /leaf\.pem: (good|revoked)/.exec(said)?.[1]) || 'unknown';
@@ -169,7 +169,7 @@ for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by 
   });
 }
 
-it('an answer counts while its responder is not revoked', async () => {
+it('a response counts while its responder is not revoked', async () => {
   const listOf = (revoked: readonly Made['certificate'][]) =>
     new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
   assert.equal(await ours(answer({ by: listed }), listOf([])), 'good');

@@ -1,4 +1,4 @@
-/** The `validate` process with a real log, real keys and a CA of its own behind it, all inside the test. */
+/** The `validate` process with a real log, real keys and its own CA, all inside the test process. */
 import pino from 'pino';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
@@ -26,14 +26,14 @@ export interface ValidateStage {
   readonly ledger: LedgerClient;
   readonly keys: KeysClient;
   readonly authority: CertificateAuthority;
-  /** Where it answers OCSP. */
+  /** The OCSP URL. */
   readonly url: string;
   readonly models: ReadModels;
-  /** Resolves when all that is recorded now is in `models`. */
+  /** Resolves when `models` has everything that is recorded so far. */
   refresh(): Promise<void>;
-  /** A certificate of a person of ours, to sign with. */
+  /** A user's signing certificate. */
   enrolled(name: string): Promise<X509Certificate>;
-  /** Of the authority that issued this one. */
+  /** The certificate of the CA that issued this one. */
   issuerOf(certificate: X509Certificate): X509Certificate;
   stop(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Files of a TLS server that are not what their setting says, and ports that are taken. */
+/** TLS server files that are not what their setting says, and ports that are in use. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,13 +31,13 @@ function given(cert: string | Uint8Array, keyText: string) {
 }
 
 describe('the files of a TLS server', () => {
-  it('are read with a mark and as UTF-16, too', () => {
+  it('are also read with a byte order mark and as UTF-16', () => {
     const read = given(Buffer.from(`\ufeff${certificate}`, 'utf16le'), `\ufeff${key}`);
     assert.equal(read?.cert.toString(), certificate);
     assert.equal(read?.key.toString(), key);
   });
 
-  it('that are something else are told with setting, line and file', () => {
+  it('of the wrong kind are reported with the setting, line and file', () => {
     const other = root().key.export({ type: 'pkcs8', format: 'pem' }).toString();
     for (const [cert, keyText, message] of [
       [key, key, /yaml:2: web\.tlsCertificate: .*a\.pem holds a key and no certificate/],
@@ -50,7 +50,7 @@ describe('the files of a TLS server', () => {
     }
   });
 
-  it('that a renewal has spoilt are named for the alarm, also while the settings are being replaced', () => {
+  it('that a renewal has broken are named for the alert, even while the settings are being replaced', () => {
     given(certificate, key);
     const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
     assert.deepEqual(invalidCertificateFiles(settings), []);
@@ -64,8 +64,8 @@ describe('the files of a TLS server', () => {
   });
 });
 
-describe('a port that is taken', () => {
-  it('is told with its setting and line', async () => {
+describe('a port that is in use', () => {
+  it('is reported with its setting and line', async () => {
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');
     const { port } = holder.address() as AddressInfo;

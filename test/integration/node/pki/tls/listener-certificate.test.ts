@@ -1,4 +1,4 @@
-/** A certificate that somebody renews in its files is taken up without a restart. */
+/** A certificate that is renewed on disk is picked up without a restart. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -30,7 +30,7 @@ function issue(): void {
   execFileSync('openssl', ['req', '-x509', ...made, ...files], { stdio: 'ignore' });
 }
 
-it('a renewed certificate is used when both of its files are there', async () => {
+it('a renewed certificate is used once both of its files are there', async () => {
   issue();
   const settings = settingsSchema.parse({ publish: { tlsCertificate, tlsKey } });
   const context = { settings, layout: layoutOf(folder), log: pino({ level: 'silent' }) };
@@ -42,7 +42,7 @@ it('a renewed certificate is used when both of its files are there', async () =>
     assert.deepEqual(certificate.first?.cert, first);
     issue();
     const second = readFileSync(tlsCertificate);
-    writeFileSync(tlsCertificate, first); // Only the key is new: these two do not belong together.
+    writeFileSync(tlsCertificate, first); // Only the key is new, so the two do not match.
     writeFileSync(tlsCertificate, second);
     await until(
       () => renewed.length > 0,

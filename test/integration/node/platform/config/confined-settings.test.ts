@@ -1,4 +1,4 @@
-/** Processes that may read only their own files start with the settings of the supervisor, whatever paths are in them. */
+/** Processes that may read only their own files start with the supervisor's settings, whatever paths those contain. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Directories are asked as they are: OpenLDAP on the other side. */
+/** LDAP queries against a real OpenLDAP. */
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
@@ -41,8 +41,8 @@ const bob = {
   entriesMax: 10,
 } as const;
 
-describe('a search in a directory', () => {
-  it('gives all values as octets', async () => {
+describe('a directory search', () => {
+  it('returns all values as bytes', async () => {
     const hex = (all: readonly Uint8Array[]): string[] =>
       all.map((one) => Buffer.from(one).toString('hex')).sort();
     for (const name of ['userCertificate;binary', 'userCertificate']) {
@@ -55,7 +55,7 @@ describe('a search in a directory', () => {
     }
   });
 
-  it('takes letters of a filter as they are, and as octets', async () => {
+  it('accepts filter characters both literally and as escaped bytes', async () => {
     slapd.add(ldifOfPerson('Zürich', 'zurich@partner.example', []));
     for (const filter of ['(cn=Zürich)', '(cn=Z\\c3\\bcrich)', '(cn=Z\\C3\\BCr*)']) {
       const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
@@ -63,7 +63,7 @@ describe('a search in a directory', () => {
     }
   });
 
-  it('signs in where it is told to, and says when it may not', async () => {
+  it('binds if configured to, and reports a rejected bind', async () => {
     const asked = { server: slapd.url, ...bob, ...limits };
     assert.equal((await searchDirectory({ ...asked, user: LDAP_ADMIN }, loopback)).kind, 'ok');
     const wrong = { ...LDAP_ADMIN, password: 'wrong' };
@@ -71,7 +71,7 @@ describe('a search in a directory', () => {
     assert.equal(end.kind, 'failed');
   });
 
-  it('speaks TLS from the start or from then on, with a server whose certificate is trusted', async () => {
+  it('uses implicit TLS or StartTLS with a server whose certificate is trusted', async () => {
     const { url, secureUrl, certificate } = slapd;
     for (const way of [{ server: secureUrl }, { server: url, startTls: true }]) {
       const asked = { ...bob, ...limits, ...way };
@@ -81,32 +81,32 @@ describe('a search in a directory', () => {
     }
   });
 
-  it('takes a filter with spaces between its parts', async () => {
+  it('accepts a filter with spaces between its parts', async () => {
     const filter = ' (& (cn=Bob) (| (mail=bob@partner.example) (cn=My CA) ) ) ';
     const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
     assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
   });
 
-  it('gives the first ones when there are more', async () => {
+  it('returns the first entries if there are more', async () => {
     for (const name of ['Ann', 'Ben']) slapd.add(ldifOfPerson(name, 'team@partner.example', []));
     const asked = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
     const end = await searchDirectory(asked, loopback);
     assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
   });
 
-  it('goes to no private address that is not allowed', async () => {
+  it('connects to no private address that is not allowed', async () => {
     const end = await searchDirectory({ server: slapd.url, ...bob, ...limits }, null);
     assert.equal(end.kind, 'refused');
     const named = slapd.url.replace('127.0.0.1', 'localhost');
     assert.equal((await searchDirectory({ server: named, ...bob, ...limits }, null)).kind, 'refused');
   });
 
-  it('ends when the answer is too large', async () => {
+  it('fails if the response is too large', async () => {
     const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, bytesMax: 50 }, loopback);
     assert.equal(end.kind, 'too-large');
   });
 
-  it('ends in time when the server is silent', async () => {
+  it('times out if the server is silent', async () => {
     const sockets: Socket[] = [];
     const silent: Server = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
@@ -118,8 +118,8 @@ describe('a search in a directory', () => {
   });
 });
 
-describe('the address of a revocation list in a directory', () => {
-  it('gives the list, as Windows and others write it', async () => {
+describe('the LDAP URL of a CRL', () => {
+  it('returns the CRL, in the forms that Windows and others write', async () => {
     for (const attribute of ['certificateRevocationList;binary', 'certificaterevocationlist']) {
       const url = `${slapd.url}/CN=My%20CA,${LDAP_BASE}?${attribute}?base?objectClass=cRLDistributionPoint`;
       const end = await getFromDirectory({ url, ...limits }, loopback);
@@ -127,7 +127,7 @@ describe('the address of a revocation list in a directory', () => {
     }
   });
 
-  it('is refused without a server or an attribute', () => {
+  it('is rejected without a server or an attribute', () => {
     assert.equal(readDirectoryUrl('ldap:///CN=My%20CA?certificateRevocationList?base'), null);
     assert.equal(readDirectoryUrl('ldap://directory.example/CN=My%20CA'), null);
     assert.equal(readDirectoryUrl('ldap://directory.example/CN=%ZZ?a'), null);

@@ -1,4 +1,4 @@
-/** Keys in DNS: only what a resolver has validated counts as such. Unbound on the other side. */
+/** Keys in DNS count only if a resolver has validated them. Against Unbound. */
 import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
@@ -23,8 +23,8 @@ const ask = (name: string) => {
   return queryDns({ name, type: OPENPGPKEY, timeoutMs: 5000 }, { host, port: Number(port) });
 };
 
-describe('a question to a resolver that validates', () => {
-  it('says that the answer of a signed zone is valid', async () => {
+describe('a query to a validating resolver', () => {
+  it('reports a response from a signed zone as validated', async () => {
     const end = await ask('abc._openpgpkey.signed.example');
     assert.ok(end.kind === 'ok' && end.validated, JSON.stringify(end));
     assert.deepEqual(
@@ -33,12 +33,12 @@ describe('a question to a resolver that validates', () => {
     );
   });
 
-  it('says that the answer of a zone without signatures is not', async () => {
+  it('reports a response from an unsigned zone as not validated', async () => {
     const end = await ask('abc._openpgpkey.plain.example');
     assert.ok(end.kind === 'ok' && !end.validated, JSON.stringify(end));
   });
 
-  it('ends in time when the resolver is silent', async () => {
+  it('times out if the resolver is silent', async () => {
     const sockets: Socket[] = [];
     const silent = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
@@ -49,7 +49,7 @@ describe('a question to a resolver that validates', () => {
     silent.close();
   });
 
-  it('tells a name that is not there from a failure', async () => {
+  it('distinguishes a nonexistent name from a failure', async () => {
     const end = await ask('xyz._openpgpkey.signed.example');
     assert.ok(end.kind === 'ok' && end.validated && end.records.length === 0, JSON.stringify(end));
   });

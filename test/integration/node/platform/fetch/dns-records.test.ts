@@ -1,4 +1,4 @@
-/** Answers of DNS are kept, and a resolver that has gone silent holds up only the first questions. */
+/** DNS responses are cached, and a resolver that has gone silent delays only the first queries. */
 import assert from 'node:assert/strict';
 import { createSocket, type Socket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
@@ -19,7 +19,7 @@ describe('records of other domains', () => {
     await resolver?.stop();
   });
 
-  it('are as Node gives them, and kept until somebody wants them fresh', async () => {
+  it("have Node's format, and are cached until a caller asks for fresh ones", async () => {
     const [host = '', port] = resolver.server.split(':');
     const ask = dnsRecords({ host, port: Number(port) });
     const question = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
@@ -31,7 +31,7 @@ describe('records of other domains', () => {
     assert.deepEqual(await ask(question), found);
   });
 
-  it('are not waited for again and again', async () => {
+  it('are not waited for repeatedly', async () => {
     const ask = dnsRecords({ host: '127.0.0.1', port: silent.address().port });
     const question = (n: number) => ask({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
     for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');

@@ -119,7 +119,7 @@ describe('a request through the proxy', () => {
     assert.deepEqual([said(await get(url)), said(await get(url))], ['1', '2']);
   });
 
-  it('reaches a proxy that speaks TLS', async () => {
+  it('reaches a proxy that uses TLS', async () => {
     const port = await listen(
       createTlsServer(tls.server, (client) => {
         const onward = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
@@ -173,7 +173,7 @@ describe('the address guard with a proxy', () => {
     }
   });
 
-  it('judges names by DNS over HTTPS where the machine cannot resolve them', async () => {
+  it('checks names with DNS over HTTPS if the machine cannot resolve them', async () => {
     const settings = through({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
     const ask = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
     assert.equal(said(await ask('www.good.test')), 'GET');
@@ -193,14 +193,14 @@ describe('the address guard with a proxy', () => {
     });
   });
 
-  it('holds for the exceptions too', async () => {
+  it('also applies to the exceptions', async () => {
     const request = { ...limits, url: `http://localhost:${plain}/` };
     assert.equal((await guardedGet(request, null, through({ except: ['localhost'] }))).kind, 'refused');
   });
 });
 
-describe('what the proxy says', () => {
-  it('is never taken for the response of the server', async () => {
+describe('a response from the proxy itself', () => {
+  it("is never mistaken for the server's response", async () => {
     const passwordFile = join(folder, 'wrong');
     writeFileSync(passwordFile, 'wrong');
     const ask = async (url: string, settings: HttpSettings): Promise<string> => {
@@ -231,7 +231,7 @@ describe('what the proxy says', () => {
     }
   });
 
-  it('ends in a timeout when it says nothing', async () => {
+  it('times out if it never comes', async () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
     for (const target of bothUrls('www.partner.test')) {
       const end = await guardedGet({ ...limits, url: target, silenceMs: 300 }, own, through({ url }));

@@ -19,8 +19,8 @@ async function serve(listener: RequestListener): Promise<string> {
 const loopback = allowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1000 };
 
-describe('addresses that strangers chose', () => {
-  it('are never inside', () => {
+describe('untrusted addresses', () => {
+  it('are never internal', () => {
     const inside = [
       '127.0.0.1',
       '10.1.2.3',
@@ -46,7 +46,7 @@ describe('addresses that strangers chose', () => {
     assert.ok(mayConnect('10.1.2.3', allowedRanges(['10.1.0.0/16'])));
   });
 
-  it('are refused by name and by number, without a connection', async () => {
+  it('are rejected by name and by IP address, without a connection', async () => {
     let asked = 0;
     const url = await serve((_request, response) => {
       asked += 1;
@@ -63,7 +63,7 @@ describe('addresses that strangers chose', () => {
 });
 
 describe('a guarded GET', () => {
-  it('brings the body', async () => {
+  it('returns the body', async () => {
     const url = await serve((_request, response) => {
       response.setHeader('content-type', 'application/pkix-crl');
       response.end('crl');
@@ -74,14 +74,14 @@ describe('a guarded GET', () => {
     assert.equal(end.mediaType, 'application/pkix-crl');
   });
 
-  it('stops at its size, and in its time', async () => {
+  it('stops at its size and time limits', async () => {
     const large = await serve((_request, response) => response.end('x'.repeat(1001)));
     assert.equal((await guardedGet({ url: large, ...limits }, loopback)).kind, 'too-large');
     const silent = await serve(() => {});
     assert.equal((await guardedGet({ url: silent, timeoutMs: 100, bytesMax: 10 }, loopback)).kind, 'timeout');
   });
 
-  it('tells a failed answer from none', async () => {
+  it('distinguishes an error response from no response', async () => {
     const url = await serve((_request, response) => response.writeHead(404).end());
     assert.deepEqual(await guardedGet({ url, ...limits }, loopback), {
       kind: 'failed',

@@ -124,7 +124,7 @@ describe('redirects', () => {
     assert.equal(inside.seen.length, 0);
   });
 
-  it('end in a loop, and are not followed where the protocol forbids it', async () => {
+  it('stop in a loop, and are not followed where the protocol forbids it', async () => {
     const { url, seen } = await redirecting(302, '/');
     const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
     assert.deepEqual([refused, seen.length], [{ kind: 'failed', detail: 'status 302', status: 302 }, 1]);
@@ -166,7 +166,7 @@ describe('a download', () => {
     assert.equal(seen[1]?.headers['if-modified-since'], validators.lastModified);
   });
 
-  it('takes no 304 for an unconditional request', async () => {
+  it('rejects a 304 for an unconditional request', async () => {
     const { url } = await serve((response) => response.writeHead(304).end());
     assert.equal((await guardedGet({ ...limits, url }, own)).kind, 'failed');
   });

@@ -1,4 +1,4 @@
-/** A directory that answers searches as a test wants it: what Active Directory does, and no free server does. */
+/** A scripted LDAP server, for Active Directory behaviour that no free server has. */
 import { createServer, type Socket } from 'node:net';
 import { type Der, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import {
@@ -16,7 +16,7 @@ export interface Page {
   readonly entries: readonly Entry[];
   /** There is another page. */
   readonly isMore?: boolean;
-  /** The connection ends behind the entries. */
+  /** The connection closes after the entries. */
   readonly isCut?: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface ScriptedDirectory {
   stop(): void;
 }
 
-/** `answer`: to the nth search of a connection, from 0. */
+/** `answer` responds to the nth search of a connection, counting from 0. */
 export async function scriptedDirectory(
   answer: (search: SearchRequest, count: number) => Page,
 ): Promise<ScriptedDirectory> {

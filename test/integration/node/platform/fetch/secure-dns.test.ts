@@ -1,4 +1,4 @@
-/** Many questions at once to a resolver that validates: Unbound, with a zone that the test signed. */
+/** Many concurrent queries to a validating resolver: Unbound, with a zone that the test has signed. */
 import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
@@ -20,8 +20,8 @@ const dnsAt = (server: string) => {
   return secureDns({ host, port: Number(port) });
 };
 
-describe('a resolver that validates', () => {
-  it('answers a thousand questions at once, each with its own answer', async () => {
+describe('a validating resolver', () => {
+  it('answers a thousand concurrent queries, each with its own response', async () => {
     const dns = dnsAt(resolver.server);
     const answers = await Promise.all(
       Array.from({ length: COUNT }, (_, n) => dns(`h${n}.signed.example`, 'A')),
@@ -31,7 +31,7 @@ describe('a resolver that validates', () => {
     }
   });
 
-  it('is asked again when it closes a connection, and not for ever', async () => {
+  it('is retried if it closes a connection, but not forever', async () => {
     const sockets: Socket[] = [];
     const closing = createServer((socket) => {
       sockets.push(socket);

@@ -1,4 +1,7 @@
-/** What a directory does not give at once is read to its end, or the search fails: half a list would take people's rules away. */
+/**
+ * A result that a directory returns in parts is read completely, or the search fails: a partial list would remove users
+ * from their rules.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Entry } from '#node/partners/key-server/ldap/message.ts';
@@ -40,8 +43,8 @@ async function answered(
   }
 }
 
-describe('a long answer', () => {
-  it('goes on behind a page without entries', async () => {
+describe('a long result', () => {
+  it('continues after an empty page', async () => {
     const pages = [
       { entries: [person('a')], isMore: true },
       { entries: [], isMore: true },
@@ -50,13 +53,13 @@ describe('a long answer', () => {
     assert.equal(namesOf(await answered(pages)), 'ab');
   });
 
-  it('is cut where only the first ones are asked for and the server passes over that, as Samba does', async () => {
+  it('is truncated if the server ignores the size limit, as Samba does', async () => {
     const pages = [{ entries: ['a', 'b', 'c'].map((name) => person(name)) }];
     assert.equal(namesOf(await answered(pages, { entriesMax: 2, inPages: false })), 'ab');
     assert.equal((await answered(pages, { entriesMax: 2 })).kind, 'too-large');
   });
 
-  it('fails as a whole when the connection ends on the way, and the next one works', async () => {
+  it('fails as a whole if the connection drops midway, and the next search works', async () => {
     const directory = await scriptedDirectory((_, count) =>
       directory.connections() === 1 && count === 1
         ? { entries: [person('b')], isCut: true }
@@ -69,7 +72,7 @@ describe('a long answer', () => {
     directory.stop();
   });
 
-  it('has all members of a group of which the server gives 1,500 at once', async () => {
+  it('has all members of a group that the server returns 1,500 at a time', async () => {
     const all = Array.from({ length: 3200 }, (_, n) => `CN=p${n},DC=ad`);
     const directory = await scriptedDirectory(({ attributes: [asked = ''] }) => {
       const from = Number(/range=(\d+)/.exec(asked)?.[1] ?? 0);
@@ -93,15 +96,15 @@ describe('a long answer', () => {
     directory.stop();
   });
 
-  it('fails when the rest of a group is not given', async () => {
+  it('fails if the rest of a group is not returned', async () => {
     const first = person('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
     const end = await answered([{ entries: [first] }, { entries: [person('Staff')] }]);
     assert.match(JSON.stringify(end), /only a part of member of CN=Staff/);
   });
 });
 
-describe('a reference to another server', () => {
-  it('is followed to hosts that are named, with the protection of the first connection', () => {
+describe('a referral to another server', () => {
+  it('is followed to listed hosts, with the same protection as the first connection', () => {
     const follow = ['berlin.example', 'paris.example:1636'];
     const references = [
       'ldap://Berlin.example/DC=berlin,DC=example',
@@ -124,7 +127,7 @@ describe('a reference to another server', () => {
     );
   });
 
-  it('leads to the entries there; the password never goes there in clear, nor to a host that is not named', async () => {
+  it('leads to the entries there, and the password is never sent unencrypted or to an unlisted host', async () => {
     const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
     try {
       here.add(ldifOfPerson('Here', 'here@partner.example', []));

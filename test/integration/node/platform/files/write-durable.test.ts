@@ -1,4 +1,4 @@
-/** A file on a disk that has no room for all of it: the one before stays. */
+/** If the disk has no room for the whole file, the previous file stays. */
 import { equal, match } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
-it('replaces a file with a whole one or not at all', () => {
+it('replaces a file completely or not at all', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-durable-'));
   const path = join(folder, 'settings.json');
   writeDurable(path, 'before');
   const module = new URL('../../../../../node/platform/files/write-durable.ts', import.meta.url).href;
   const program = `import { writeDurable } from '${module}'; writeDurable('${path}', 'x'.repeat(100_000));`;
-  // A limit for files does what a disk does that fills up: it takes the first octets.
+  // A file size limit behaves like a disk that fills up: it accepts only the first bytes.
   const { status, stderr } = spawnSync('sh', [
     '-c',
     'ulimit -f 8 && exec "$0" --input-type=module -e "$1"',

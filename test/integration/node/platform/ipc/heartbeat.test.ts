@@ -1,4 +1,4 @@
-/** A process that hangs is told from one that lives, though the kernel accepts connections for both. */
+/** A hung process is distinguished from a live one, although the kernel accepts connections for both. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { until } from '../../../../support/gateway/until.ts';
 const DEAD_AFTER_MS = 1200;
 const SERVE = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts'; await serveHeartbeat(process.argv[1], () => {});`;
 
-it('lives while its event loop turns, and no longer', async (t) => {
+it('counts as alive only while its event loop runs', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pulse-'));
   const path = join(folder, 'pulse.sock');
   assert.equal(await isAlive(path), false);

@@ -44,7 +44,7 @@ after(async () => {
 });
 
 describe('processes of one gateway', () => {
-  it('exchange octets and big numbers as they are', async () => {
+  it('exchange bytes and big integers unchanged', async () => {
     const client = ipcClient(path, tokenFileOf(path));
     const value = {
       bytes: new Uint8Array([1, 2, 255]),
@@ -60,7 +60,7 @@ describe('processes of one gateway', () => {
     client.close();
   });
 
-  it('are refused by code; the text of an unexpected error stays inside', async () => {
+  it('get errors by code, and the text of an unexpected error is not passed on', async () => {
     const client = ipcClient(path, tokenFileOf(path));
     await assert.rejects(client.call('refuse', {}), { code: 'no-such-key', message: 'not today' });
     await assert.rejects(client.call('crash', {}), (error: Error & { code: string }) => {
@@ -90,7 +90,7 @@ describe('processes of one gateway', () => {
     client.close();
   });
 
-  it('cannot make the other one hold anything before they show the token', async () => {
+  it('cannot make the other side buffer anything before presenting the token', async () => {
     const socket = connect(path);
     await once(socket, 'connect');
     const head = Buffer.alloc(4);
@@ -100,7 +100,7 @@ describe('processes of one gateway', () => {
     assert.ok(faults.some((fault) => fault.includes('1000000 octets')));
   });
 
-  it('never take a socket that is in use, and take a stale one', async () => {
+  it('take over a stale socket, but never one that is in use', async () => {
     const service = { calls: { who: () => 'second' }, onFault: () => {} };
     await assert.rejects(ipcServer(path, service), SocketInUse);
     const client = ipcClient(path, tokenFileOf(path));
@@ -118,13 +118,13 @@ describe('processes of one gateway', () => {
     assert.ok(!existsSync(stale));
   });
 
-  it('have their socket back when it was lost, and leave the one of somebody else alone', async () => {
+  it("recreate their socket if it is lost, and leave another process's socket alone", async () => {
     const lost = join(folder, 'lost.sock');
     const service = { calls: { who: () => 'first' }, onFault: () => {} };
     const first = await ipcServer(lost, service);
     const under = ipcClient(lost, tokenFileOf(lost));
     assert.equal(await under.call('who', {}), 'first');
-    // As a program does that takes the path without asking, and removes it at its end.
+    // Like a program that takes the path without checking, and removes it on exit.
     rmSync(lost);
     const intruder = createServer().listen(lost);
     await once(intruder, 'listening');
@@ -150,7 +150,7 @@ describe('processes of one gateway', () => {
     await new Promise((resolve) => other.close(resolve));
   });
 
-  it('have no way in without the token', async () => {
+  it('have no access without the token', async () => {
     const wrong = join(folder, 'wrong');
     writeFileSync(wrong, 'x'.repeat(43));
     const client = ipcClient(path, wrong);

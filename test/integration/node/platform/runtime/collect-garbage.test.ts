@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 
 const COLLECTOR = import.meta.resolve('#node/platform/runtime/collect-garbage.ts');
 
-/** Makes the young space grow, and prints its megabytes before and after. */
+/** Grows the young generation, and prints its size in megabytes before and after. */
 const BUSY = `import(${JSON.stringify(COLLECTOR)}).then(({ shrinkHeap }) => {
   const spaces = process.getBuiltinModule('node:v8').getHeapSpaceStatistics;
   const youngMb = () => spaces().find((space) => space.space_name === 'new_space').physical_space_size / 1e6;
@@ -21,12 +21,12 @@ function shrinks(options: readonly string[], script: string): void {
   assert.ok(after < 2, `${before} MB before, ${after} MB after`);
 }
 
-describe('a young space that load has made large', () => {
-  it('is given back under the permission model', () => {
+describe('a young generation that has grown under load', () => {
+  it('is released under the permission model', () => {
     shrinks(['--permission', `--allow-fs-read=${process.cwd()}`], BUSY);
   });
 
-  it('is given back by a worker thread', () => {
+  it('is released by a worker thread', () => {
     shrinks(['--expose-gc'], `new worker_threads.Worker(${JSON.stringify(BUSY)}, { eval: true })`);
   });
 });

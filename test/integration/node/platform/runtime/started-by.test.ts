@@ -1,4 +1,4 @@
-/** `sealgate keys` without more words is the process where a service manager starts it, and a command elsewhere. */
+/** A bare `sealgate keys` is the process if a service manager starts it, and a command otherwise. */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { after, describe, it } from 'node:test';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-started-'));
 after(() => rmSync(folder, { recursive: true }));
-/** A shell under the name of the manager. */
+/** A shell with the name of the service manager. */
 const runsv = join(folder, 'runsv');
 symlinkSync('/bin/sh', runsv);
 
@@ -24,8 +24,8 @@ function answerOf(script: string): string {
   return stderr.trim();
 }
 
-describe('who started it', () => {
-  it('is a service manager: systemd, also by a shell script or the launcher, or another one', () => {
+describe('the parent process', () => {
+  it('is a service manager: systemd, also through a shell script or the launcher, or another one', () => {
     for (const script of [
       `sh -c 'export SYSTEMD_EXEC_PID=$$; exec ${ASK}'`,
       `JOURNAL_STREAM=$(stat -L -c %d:%i /dev/null) ${ASK} >/dev/null`,
@@ -35,7 +35,7 @@ describe('who started it', () => {
       assert.equal(answerOf(script), 'true', script);
   });
 
-  it('is a person or a script: the output is read', () => {
+  it('is a user or a script, which reads the output', () => {
     for (const script of [
       ASK,
       `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${ASK} | cat`,
@@ -45,7 +45,7 @@ describe('who started it', () => {
   });
 });
 
-it('a process whose supervisor ended before it came up takes nothing, and ends', async () => {
+it('a process whose supervisor exited before it came up claims nothing, and exits', async () => {
   const data = join(folder, 'data');
   const orphan = spawn(process.execPath, ['node/main.ts', 'ledger', '--data', data], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],

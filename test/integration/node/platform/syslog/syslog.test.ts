@@ -1,4 +1,4 @@
-/** Log lines on their way to a real rsyslog, to a server that is away or takes nothing, and to the journal. */
+/** Sending log lines to a real rsyslog, to a server that is down or stalled, and to the journal. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,7 +30,7 @@ function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, fa
 }
 
 for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
-  it(`is read by rsyslog as RFC 5424, by ${way}`, async (t) => {
+  it(`is read by rsyslog as RFC 5424, over ${way}`, async (t) => {
     const sender = senderTo(server.addresses[way]);
     t.after(sender.close);
     const text = `{"msg":"Grüße by ${way}"}`;
@@ -43,7 +43,7 @@ for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
   });
 }
 
-it('tells of a server that is not there, or is not trusted', async (t) => {
+it('reports a server that is unreachable or not trusted', async (t) => {
   const port = await freePort();
   const cases = [
     [`tcp://127.0.0.1:${port}`, /ECONNREFUSED/],
@@ -64,7 +64,7 @@ it('tells of a server that is not there, or is not trusted', async (t) => {
   assert.ok(!server.heard().some(({ text }) => text.includes('for a stranger')));
 });
 
-it('drops and counts what a slow server does not take', async (t) => {
+it('drops and counts what a slow server does not accept', async (t) => {
   const slow = createServer().listen(0, '127.0.0.1');
   await once(slow, 'listening');
   const sender = senderTo(`tcp://127.0.0.1:${(slow.address() as AddressInfo).port}`);
@@ -84,7 +84,7 @@ it('drops and counts what a slow server does not take', async (t) => {
   );
 });
 
-it('puts the priority in front for the journal only, also in a confined process', () => {
+it('prefixes the priority only for the journal, also in a confined process', () => {
   const path = `${server.caFile}.stderr`;
   const fd = openSync(path, 'w');
   const { dev, ino } = fstatSync(fd);

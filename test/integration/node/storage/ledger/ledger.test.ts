@@ -21,7 +21,7 @@ describe('the ledger over its socket', () => {
   });
   after(() => ledger.dispose());
 
-  it('records and gives back events, unchanged by the way', async () => {
+  it('records and returns events unchanged', async () => {
     const client = ledger.client();
     const given = draft('thing/1', { reason: 'Grüße', payload: Buffer.from([0, 1, 255]) });
     const answer = await client.append([given], { stream: 'thing/1', version: 0 });
@@ -62,7 +62,7 @@ describe('the ledger over its socket', () => {
     }
   });
 
-  it('tells a conflict by its code', async () => {
+  it('reports a conflict by its code', async () => {
     const client = ledger.client();
     await client.append([draft('thing/2')], { stream: 'thing/2', version: 0 });
     await assert.rejects(client.append([draft('thing/2')], { stream: 'thing/2', version: 0 }), {
@@ -70,7 +70,7 @@ describe('the ledger over its socket', () => {
     });
   });
 
-  it('reads to the limit although one answer cannot hold it', async () => {
+  it('reads up to the limit even if one response cannot hold it', async () => {
     const client = ledger.client();
     const large = (): Promise<unknown> =>
       client.append([draft('large/1', { payload: Buffer.alloc(900_000, 7) })], 'any');
@@ -94,7 +94,7 @@ describe('the ledger over its socket', () => {
     assert.equal(await vault.get('data-key/ada'), null);
   });
 
-  it('keeps snapshots and gives a signed head', async () => {
+  it('keeps snapshots and returns a signed head', async () => {
     const client = ledger.client();
     const at = await client.head();
     await client.snapshots.save('rules', at, Buffer.from('state'));
@@ -106,7 +106,7 @@ describe('the ledger over its socket', () => {
     assert.deepEqual(await client.checkpoints(1n, 10), []);
   });
 
-  it('tells an empty range to a subscriber at once', async () => {
+  it('reports an empty range to a subscriber at once', async () => {
     const client = ledger.client();
     const { position } = await client.head();
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -126,7 +126,7 @@ describe('the ledger over its socket', () => {
 });
 
 describe('a restart of the ledger', () => {
-  it('is survived by subscriptions without a gap, and waited for by calls', async () => {
+  it('is survived by subscriptions without a gap, and calls wait for it', async () => {
     const ledger = await runningLedger();
     try {
       const client = ledger.client();
@@ -162,7 +162,7 @@ describe('a restart of the ledger', () => {
     }
   });
 
-  it('is not waited for longer than agreed', async () => {
+  it('is waited for only until the timeout', async () => {
     const ledger = await runningLedger();
     try {
       await ledger.stop();
@@ -189,7 +189,7 @@ describe('a restart of the ledger', () => {
 });
 
 describe("the gateway's signing key", () => {
-  it('is readable by its owner only, and never made anew when it cannot be read', async () => {
+  it('is readable only by its owner, and is never regenerated if it cannot be read', async () => {
     const ledger = await runningLedger();
     try {
       const folder = ledger.layout.ledger;

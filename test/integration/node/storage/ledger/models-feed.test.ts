@@ -1,5 +1,6 @@
 /**
- * Read models that start from a snapshot beside the log, over a real ledger.
+ * Read models that start from a snapshot, with a real ledger.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -29,7 +30,7 @@ async function record(...ids: string[]): Promise<void> {
   await ledger.append(drafts, 'any');
 }
 
-/** From which position models that start now ask for events. */
+/** The position from which models that start now request events. */
 async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
   let from = 0n;
   const models = new ReadModels();
@@ -48,7 +49,7 @@ async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
 const NAME = `read-models-${READ_MODELS_FORMAT}`;
 
 describe('the feed of the read models', () => {
-  it('saves at its stop, and the next start replays only what came after', async () => {
+  it('saves a snapshot on stop, and the next start replays only later events', async () => {
     await record('a', 'b');
     const feed = await feedModels(ledger, new ReadModels(), { saves: true });
     await feed.stop();
@@ -61,7 +62,7 @@ describe('the feed of the read models', () => {
     );
   });
 
-  it('saves after so many events while it runs', async () => {
+  it('saves a snapshot after a set number of events while it runs', async () => {
     const feed = await feedModels(ledger, new ReadModels(), { saves: true, saveEveryEvents: 2n });
     await record('d', 'e');
     const { position } = await ledger.head();
@@ -72,7 +73,7 @@ describe('the feed of the read models', () => {
     await feed.stop();
   });
 
-  it('replays all when the snapshot does not fit: cut, of another shape, or of another program', async () => {
+  it('replays everything if the snapshot is truncated, has another shape, or is from another program', async () => {
     const folder = join(running.layout.ledger, 'snapshots');
     const [name] = await readdir(folder);
     const path = join(folder, String(name));

@@ -1,4 +1,4 @@
-/** The corpus of real-world style mails, and octets in pieces as a sealed file gives them. */
+/** The corpus of realistic messages, and chunked bytes as a sealed file yields them. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
@@ -18,12 +18,12 @@ export function parsed(octets: Octets | Uint8Array): MimeEntity {
   return result.kind === 'continue' ? result.mail : assert.fail();
 }
 
-/** CRLF for every LF, so that mails can be written as template texts. */
+/** Converts every LF to CRLF, so that messages can be written as template literals. */
 export function mail(text: string): Buffer {
   return Buffer.from(text.replace(/\r?\n/g, '\r\n'));
 }
 
-/** The same bytes, lent in pieces whose memory is used again, as the contract of Octets allows. */
+/** The same bytes in chunks whose memory is reused, as the contract of `Octets` allows. */
 export function inPieces(bytes: Uint8Array, pieceBytes: number): Octets {
   return {
     sizeBytes: bytes.length,

@@ -1,4 +1,4 @@
-/** Compresses rich text as Outlook does ([MS-OXRTFCP] §3.2): runs out of a window of 4 KiB. */
+/** Compresses rich text as Outlook does ([MS-OXRTFCP] §3.2), with back references into a 4 KiB window. */
 import { Buffer } from 'node:buffer';
 import { crc32 } from '#domain/formats/tnef/compressed-rtf.ts';
 
@@ -33,7 +33,7 @@ export function compressRtf(rtf: Buffer): Buffer {
     else put(all.subarray(at, at + 1), false);
     at += Math.max(1, best.length);
   }
-  put(reference(at, 2), true); // The end: where the next octet would go.
+  put(reference(at, 2), true); // The end marker: the position where the next byte would go.
   flush();
   const body = Buffer.concat(out);
   const head = Buffer.alloc(16);

@@ -20,7 +20,7 @@ function attribute(level: 1 | 2, id: number, type: number, data: Buffer): Buffer
   return Buffer.concat([Buffer.from([level]), u16(id), u16(type), u32(data.length), data, u16(sum)]);
 }
 
-/** A property with its octets: `tag` is its number and its type. */
+/** A property with its bytes. `tag` is its ID and its type. */
 const property = (tag: number, value: Buffer): Buffer => Buffer.concat([u32(tag), value]);
 const variable = (value: Buffer): Buffer => Buffer.concat([u32(1), sized(value)]);
 
@@ -37,7 +37,7 @@ const fileTime = (ms: number): Buffer => {
   return out;
 };
 
-/** Of a named set, by its number there; the number outside it is any that is free. */
+/** A named property, by its ID within the set. Its local ID is any unused one. */
 const named = (set: string, id: number, type: number, value: Buffer): Buffer =>
   Buffer.concat([u32(0x8001 * 0x10000 + type), Buffer.from(set, 'hex'), u32(0), u32(id), value]);
 const APPOINTMENT = '0220060000000000c000000000000046';
@@ -46,7 +46,7 @@ const MEETING = '90dad86e0b451b1098da00aa003f1305';
 const listOf = (properties: readonly Buffer[]): Buffer =>
   Buffer.concat([u32(properties.length), ...properties]);
 
-/** Those of an appointment. */
+/** The properties of an appointment. */
 export const appointment = (one: {
   readonly startMs: number;
   readonly endMs: number;
@@ -73,7 +73,7 @@ export const appointment = (one: {
 
 const COMMON = '0820060000000000c000000000000046';
 
-/** A text property of the set that holds votes and flags. */
+/** A text property in the set for votes and flags. */
 export const commonText = (id: number, text: string): Buffer =>
   named(COMMON, id, 0x1f, variable(Buffer.from(`${text}\0`, 'utf16le')));
 
@@ -104,7 +104,7 @@ export interface TnefDraft {
   readonly messageClass?: string;
   readonly codePage?: number;
   readonly subject?: string;
-  /** In octets of its code page. */
+  /** Encoded in its code page. */
   readonly text?: Buffer;
   readonly html?: Buffer;
   readonly rtf?: Buffer;
@@ -112,12 +112,12 @@ export interface TnefDraft {
   readonly people?: readonly { readonly name: string; readonly address: string; readonly type: 1 | 2 }[];
   readonly files?: readonly TnefFileDraft[];
   readonly messages?: readonly { readonly name: string; readonly message: TnefDraft }[];
-  /** Objects of other programs, as Outlook writes a picture within rich text. */
+  /** OLE objects, which is how Outlook embeds an image in rich text. */
   readonly objects?: number;
 }
 
 const cString = (text: string): Buffer => Buffer.from(`${text}\0`, 'latin1');
-/** A file, and where it stands in the text. */
+/** A file, and its position in the text. */
 const RENDER_DATA = Buffer.from('01000ffffffff00000000000000'.padEnd(28, '0'), 'hex');
 
 export function writeTnef(draft: TnefDraft): Buffer {
@@ -184,6 +184,6 @@ const peopleTable = (people: NonNullable<TnefDraft['people']>): Buffer =>
     ),
   ]);
 
-/** A text and files, as most of them are. */
+/** The common case: a text and some files. */
 export const tnefOf = (text: string, files: readonly TnefFileDraft[]): Buffer =>
   writeTnef({ text: Buffer.from(text, 'latin1'), files });

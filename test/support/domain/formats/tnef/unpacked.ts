@@ -1,4 +1,4 @@
-/** A mail with a `winmail.dat`, and what became of it, in a form that a test can read at a glance. */
+/** A message with a `winmail.dat`, and a readable summary of the result of unpacking it. */
 import assert from 'node:assert/strict';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -25,7 +25,7 @@ export const winmailPart = (file: Buffer): string =>
     file.toString('base64').replace(/.{76}/g, '$&\r\n'),
   ].join('\r\n');
 
-/** As Exchange writes it: plain text, and the file; without a text the file is the whole mail. */
+/** As Exchange writes it: plain text plus the file. Without a text, the file is the whole message. */
 export function outlookMail(file: Buffer, text: string | null): Buffer {
   if (text === null) return Buffer.from([...HEAD, winmailPart(file), ''].join('\r\n'));
   const parts = [
@@ -49,7 +49,7 @@ export interface Seen {
   readonly octets: Octets;
   /** Types, nested as the parts are: `multipart/mixed(text/plain, image/png p.png)`. */
   readonly shape: string;
-  /** The content of the part of this type or name. */
+  /** The content of the part with this type or name. */
   readonly content: (what: string) => Buffer;
   readonly field: (what: string, name: string) => string | null;
 }

@@ -1,6 +1,6 @@
 /**
- * A tenant of Exchange Online as its commands show it, for scripts: what they answer when a name is unknown, and which parameters they
- * have. Written after the pages of the commands (learn.microsoft.com/powershell/module/exchangepowershell, state of August 2026).
+ * A simulated Exchange Online tenant for scripts: the parameters of its cmdlets, and what they return for an unknown
+ * name. Based on the cmdlet reference (learn.microsoft.com/powershell/module/exchangepowershell, as of August 2026).
  */
 import assert from 'node:assert/strict';
 import type { Value } from './powershell.ts';
@@ -20,7 +20,7 @@ const RULE =
   HeaderContainsMessageHeader HeaderContainsWords ExceptIfHeaderContainsMessageHeader ExceptIfHeaderContainsWords
   ExceptIfMessageTypeMatches ExceptIfFromScope RouteMessageOutboundConnector RemoveHeader StopRuleProcessing`);
 
-/** Beside -ErrorAction, which all have. Those of -WhatIf and -Confirm only where a script gives them. */
+/** In addition to -ErrorAction, which all have. -WhatIf and -Confirm are listed only where a script passes them. */
 const PARAMETERS: Readonly<Record<string, readonly string[]>> = {
   'Get-ConnectionInformation': [],
   'Get-AcceptedDomain': ['ResultSize'],
@@ -59,7 +59,7 @@ const NAME_CHARS_MAX = 64;
 export interface Tenant {
   readonly outbound: Kept[];
   readonly inbound: Kept[];
-  /** In the order in which they are processed. */
+  /** In processing order. */
   readonly rules: Kept[];
   readonly remoteDomain: Kept;
   sealers: string[];

@@ -1,8 +1,8 @@
 /**
- * Runs the part of PowerShell that our scripts use, over a grammar of others (tree-sitter-powershell).
+ * Interprets the subset of PowerShell that our scripts use, with a third-party grammar (tree-sitter-powershell).
  *
- * PowerShell itself cannot be had on the machines of the project. This is our reading of its rules, so it shows that the steps of a
- * script fit together, not that PowerShell takes it. What it does not know is an error.
+ * PowerShell itself is not available on the project's machines. This is our reading of its rules, so it shows that the
+ * steps of a script fit together, not that PowerShell accepts it. Anything unsupported is an error.
  */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -11,10 +11,10 @@ import { Language, type Node, Parser } from 'web-tree-sitter';
 export type Value = string | number | boolean | null | Value[] | { readonly [name: string]: Value };
 
 export interface Session {
-  /** Switches of the script that are given. */
+  /** The switches passed to the script. */
   readonly switches: readonly string[];
   readonly whatIf?: boolean;
-  /** A command that PowerShell does not have itself; what it answers with, one by one. */
+  /** Runs a command that is not built into PowerShell, and returns its output objects. */
   call(command: string, parameters: Readonly<Record<string, Value>>): Value[];
 }
 
@@ -34,7 +34,7 @@ const grammar = createRequire(import.meta.url).resolve('tree-sitter-powershell/t
 const parser = new Parser();
 parser.setLanguage(await Language.load(grammar));
 
-/** A level of the grammar with one thing in it is that thing. */
+/** Unwraps grammar nodes that have a single child. */
 function inner(node: Node): Node {
   const [only] = node.children;
   return node.childCount === 1 && only?.isNamed ? inner(only) : node;
@@ -69,7 +69,7 @@ export function runPowerShell(source: string, session: Session): Ran {
 }
 
 const many = (value: Value): Value[] => (Array.isArray(value) ? value : value === null ? [] : [value]);
-/** As an assignment takes what a pipeline gives. */
+/** The value that an assignment takes from a pipeline's output. */
 const one = (values: Value[]): Value => (values.length > 1 ? values : (values[0] ?? null));
 const isTrue = (value: Value): boolean =>
   Array.isArray(value) ? value.length > 1 || isTrue(value[0] ?? null) : Boolean(value);
@@ -143,7 +143,7 @@ class Runner {
     return undefined;
   }
 
-  /** What flows out of it, one by one. */
+  /** The objects that the pipeline outputs. */
   private pipeline(node: Node): Value[] {
     if (node.type === 'pipeline_chain') {
       return named(node).reduce<Value[]>((flowing, part) => this.stage(part, flowing), []);

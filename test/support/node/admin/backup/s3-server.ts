@@ -1,4 +1,4 @@
-/** A real S3 server that checks signatures: `rclone serve s3` on the loopback, with TLS by an own authority, over a scratch folder. */
+/** A real S3 server that checks signatures: `rclone serve s3` on loopback over a scratch folder, with TLS from a private CA. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -25,7 +25,7 @@ export const NO_S3_SERVER =
 export interface S3Server {
   /** With a bucket and a prefix. */
   readonly access: S3Access;
-  /** Where the objects below that prefix lie. Only to be read: the server does not see changes there. */
+  /** Where the objects under that prefix are stored. Read-only: the server does not see changes there. */
   readonly folder: string;
   readonly tls: TlsServerFiles;
   stop(): Promise<void>;
@@ -52,7 +52,7 @@ export async function s3Server(): Promise<S3Server> {
     stdio: 'ignore',
   });
   const gone = once(server, 'exit');
-  process.once('exit', () => server.kill('SIGKILL')); // A test file may be ended before its last hook.
+  process.once('exit', () => server.kill('SIGKILL')); // A test file may be killed before its last hook.
   await until(
     () => isListening({ host: '127.0.0.1', port }),
     START_MS,

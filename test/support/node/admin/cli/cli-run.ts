@@ -1,4 +1,4 @@
-/** The command line inside the test's own process: its words, and what it printed and ended with. */
+/** Runs the command line inside the test's process, and captures its output and exit code. */
 import assert from 'node:assert/strict';
 import { format } from 'node:util';
 import { commandLine } from '#node/admin/cli/command-line.ts';
@@ -11,7 +11,7 @@ export interface CliEnd {
 
 export type Cli = (...words: readonly string[]) => Promise<CliEnd>;
 
-/** `everywhere` are options that each call gets. One call at a time: it borrows the console. */
+/** `everywhere` are options for every call. Only one call may run at a time, because it takes over the console. */
 export function cli(...everywhere: readonly string[]): Cli {
   return async (...words) => {
     const { log, error } = console;
@@ -32,7 +32,7 @@ export function cli(...everywhere: readonly string[]): Cli {
   };
 }
 
-/** The output of a call that must end well. */
+/** The output of a call that must succeed. */
 export async function good(end: Promise<CliEnd>): Promise<string> {
   const { code, out, err } = await end;
   assert.equal(code, 0, `${err}\n${out}`);

@@ -1,4 +1,4 @@
-/** Channels and history of alarms in memory, for the tests of the page. */
+/** In-memory alert channels and history, for admin UI tests. */
 import type { AlertsService, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 
 export function demoAlarms(nowMs: number): AlertsService {

@@ -1,7 +1,10 @@
-/** Requests for consent for the management's own tests: one that waits, one that was used, kept in memory. */
+/** In-memory approval requests for admin API tests: one pending and one used. */
 import { APPROVABLE_ACTIONS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
-import { type Actor } from '#node/admin/server/api/admin-request.ts';
-import { type ApprovalRow, type ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type {
+  ApprovalRow,
+  ApprovalsService,
+} from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const HOUR = 3_600_000;
 

@@ -1,4 +1,4 @@
-/** Our own authorities in memory, for the tests of the management itself. */
+/** In-memory internal CAs, for admin API tests. */
 
 import type {
   AuthoritiesService,

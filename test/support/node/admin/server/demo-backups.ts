@@ -1,4 +1,4 @@
-/** Backups for the management's own tests, kept in memory: none are planned at first, and each one that is begun is tested. */
+/** In-memory backups for admin API tests. None is scheduled at first, and each one that is started passes its test. */
 
 import type { BackupService } from '#node/admin/features/system/backup/backup-service.ts';
 import type { BackupPlanRow } from '#node/admin/features/system/backup/backup-types.ts';

@@ -1,4 +1,4 @@
-/** Mail servers in clouds for the tests of the management: Exchange Online half set up, Google Workspace in use. */
+/** Cloud mail servers for admin API tests: Exchange Online half set up, and Google Workspace in use. */
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
@@ -130,7 +130,7 @@ export function demoCloud(done: (name: string, by: Actor) => void): {
           relays: true,
           onlyFromGateway: false,
         }),
-      /** First none, then one that Exchange Online refuses until mail is given back there. */
+      /** First no message, then one that Exchange Online rejects until the return route is on. */
       find: async ({ name, test }): Promise<TestFinding> => {
         looks += 1;
         const found = { spoolId: 'gateway-1.1.01JDC0A0000000000000000001', atMs: Date.now() };

@@ -1,4 +1,4 @@
-/** A pair with a witness, and what can become of it, as the management sees it from the first gateway. */
+/** A pair of gateways with a witness, and its possible states, as the admin API on the first gateway sees them. */
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
@@ -84,7 +84,7 @@ const gone: Partial<ClusterMemberRow> = {
 };
 const unknown: Partial<ClusterMemberRow> = { alive: null, engine: null };
 
-/** The cluster in each condition that is not well. */
+/** The cluster in each degraded condition. */
 export const degraded: Readonly<Record<Exclude<ClusterCondition, 'well' | 'alone'>, ClusterStatus>> = {
   'gateway-gone': {
     ...pairWithWitness,
@@ -172,7 +172,7 @@ export function withoutMember(cluster: ClusterStatus, node: string): ClusterStat
   return { ...cluster, condition: 'well', members, departure: null };
 }
 
-/** It was told to give away its mails. */
+/** The gateway is being drained. */
 export function leaving(
   cluster: ClusterStatus,
   node: string,
@@ -183,10 +183,10 @@ export function leaving(
   return { ...cluster, departure: { node, name, aim, reason, sinceMs, givenUp: '' } };
 }
 
-/** Comes with a token; has all and votes as soon as it may. */
+/** Joins with a token, has all events, and votes as soon as it may. */
 export const newcomer = member('gw-4', { role: 'gateway', site: 'Bremen', version: '0.2.0' });
 
-/** The same as health tells it. */
+/** The same, as the health endpoint reports it. */
 export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterGlance | null {
   return condition && { condition, generation, members, room, engineFault: '' };
 }

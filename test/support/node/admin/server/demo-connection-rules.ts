@@ -1,4 +1,4 @@
-/** Connection rules and limits for the management's own tests, kept in memory. */
+/** In-memory connection rules and limits, for admin API tests. */
 import { stringify } from 'yaml';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';

@@ -1,4 +1,4 @@
-/** Decisions of before, as the pages show them: one that was made again, and a draft that changes some. */
+/** Past decisions, as the admin UI shows them: one that was replayed, and a draft that changes some. */
 import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type {
   DecisionsService,

@@ -1,4 +1,4 @@
-/** Devices for the tests of the management: a scanner that signs in, and a relay with a certificate. */
+/** Devices for admin API tests: a scanner with a password, and a relay with a certificate. */
 import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import type { DeviceRow, DevicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

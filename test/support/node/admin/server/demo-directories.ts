@@ -1,4 +1,4 @@
-/** Directories of the company for the tests of the management: the real decider, and a domain controller that knows three people. */
+/** Company directories for admin API tests: the real decider, and a domain controller with three users. */
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import {
   DIRECTORIES_STREAM,

@@ -1,4 +1,4 @@
-/** A directory of people for the management's own tests: the real one, without a log. */
+/** The real user directory without a log, for admin API tests. */
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';

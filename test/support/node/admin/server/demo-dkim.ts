@@ -1,4 +1,4 @@
-/** DKIM keys of one mail domain for the management's own tests, kept in memory. */
+/** In-memory DKIM keys of one mail domain, for admin API tests. */
 import type { MailChecks } from '#domain/mail/dkim/mail-checks.ts';
 import type { DkimKeysRow, DkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

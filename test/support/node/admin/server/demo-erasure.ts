@@ -1,4 +1,4 @@
-/** Erasure, the export of the log and its time stamps for the management's own tests, kept in memory. */
+/** In-memory erasure, log export and log time stamps, for admin API tests. */
 import { Readable } from 'node:stream';
 import type { ErasureRow } from '#node/admin/features/users/erasure/erasure-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** A mass import that is through at once, for the management's own tests. */
+/** A bulk import that completes at once, for admin API tests. */
 
 import type { ImportsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import type { JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';

@@ -1,4 +1,4 @@
-/** Profiles and a mass re-issue in memory, for the tests of the management itself. */
+/** In-memory profiles and bulk reissue, for admin API tests. */
 
 import type {
   IssuanceService,

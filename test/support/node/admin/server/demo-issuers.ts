@@ -1,4 +1,4 @@
-/** Authorities of others that issue, in memory, for the tests of the management itself. */
+/** In-memory external CAs, for admin API tests. */
 
 import type { IssuerRow, IssuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** Key servers for the tests of the management: one directory that knows everybody, one server that is silent. */
+/** Key servers for admin API tests: a directory that knows everyone, and a server that does not respond. */
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import type { KeySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** Machines, their certificates and their network for the management's own tests, kept in memory. */
+/** In-memory machines with their certificates and network settings, for admin API tests. */
 
 import type { MachineState } from '#node/admin/features/system/host/system-types.ts';
 import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';

@@ -1,4 +1,4 @@
-/** Texts of notices for the management's own tests: kept in memory. */
+/** In-memory notice texts, for admin API tests. */
 import {
   NOTICE_PLACEHOLDERS,
   type NoticeTemplate,

@@ -1,4 +1,4 @@
-/** Ports in memory have no log, so they have no past. Time travel is tested on a real one (test/system/e2e/time-travel.test.ts). */
+/** In-memory services have no log, and so no past. test/system/e2e/time-travel.test.ts tests past state with a real log. */
 
 import type { PastService } from '#node/admin/features/audit/log/past-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** PDF mail for the management's own tests: one pair, kept in memory. */
+/** In-memory PDF mail with one sender-recipient pair, for admin API tests. */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { PdfPairDetail, PdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';

@@ -1,4 +1,4 @@
-/** The management's ports over plain lists in memory, with one of everything, for the tests of the management itself. */
+/** The admin services on plain in-memory lists, with one of everything, for admin API tests. */
 
 import { randomUUID } from 'node:crypto';
 import type { Replacement } from '#domain/cluster/replacement.ts';
@@ -80,7 +80,7 @@ export interface DemoState {
   upgrade: UpgradeRow | null;
   keyHome: MasterKeyStatus;
   replacing: (Replacement & { readonly reason: string }) | null;
-  /** Instead of this gateway alone. */
+  /** Queries other gateways instead of only this one. */
   askTraces: QueryGateways | null;
   drain: DrainState;
   readonly commands: { name: string; by: Actor }[];
@@ -354,7 +354,7 @@ const auditRows: AuditRow[] = Array.from({ length: 12 }, (_, i) => ({
   payload: JSON.stringify({ at: NOW - i * 3_600_000, fingerprint: '1a'.repeat(32) }, null, 2),
 }));
 
-/** What the cluster does by itself: who shall leave does with nothing left, and a replacement goes on. */
+/** What the cluster does by itself: a drained gateway leaves, and a replacement advances. */
 function brought(state: DemoState): DemoState {
   const { departure } = state.cluster;
   const isReady = departure?.aim === 'out' && departure.givenUp === '' && state.drain.left === 0;

@@ -1,4 +1,4 @@
-/** Keys of somebody who was here for years, for the management's own tests. */
+/** The keys of a long-standing user, for admin API tests. */
 
 import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { ExpiryRow } from '#node/pki/ca/expiries.ts';

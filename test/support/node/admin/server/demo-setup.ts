@@ -1,4 +1,4 @@
-/** Settings and the first run for the tests of other pages: a gateway that is set up. Their own tests use a real gateway. */
+/** Settings and setup of an already configured gateway, for the tests of other pages. Their own tests use a real gateway. */
 
 import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -1,6 +1,6 @@
 /**
- * The real sign-in over a log in memory, for the tests of pages and procedures. Its `keys` is a stand-in that seals nothing:
- * `../../../../integration/node/admin/server/sign-in-story.test.ts` has the real one.
+ * The real sign-in on an in-memory log, for tests of pages and procedures. Its `keys` is a stub that seals nothing;
+ * `../../../../integration/node/admin/server/sign-in-story.test.ts` uses the real one.
  */
 import { randomBytes } from 'node:crypto';
 import pino from 'pino';

@@ -1,4 +1,4 @@
-/** Time stamp servers for the management's own tests, kept in memory. */
+/** In-memory time stamp servers, for admin API tests. */
 
 import type {
   TimeStampServerRow,

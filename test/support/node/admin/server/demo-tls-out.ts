@@ -1,4 +1,4 @@
-/** TLS on the way out for the tests of all pages: one domain that is proven, and one that has failed. */
+/** Outgoing TLS results for admin UI tests: one verified domain, and one that has failed. */
 import type { TlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 
 export const demoTlsOut: TlsOutService = {

@@ -1,4 +1,4 @@
-/** Tokens for the tests of the pages, kept in memory. No machine can call with them. */
+/** In-memory tokens for admin UI tests. They cannot be used to call the API. */
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { TokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';

@@ -1,4 +1,4 @@
-/** Two gateways and a witness with a new version on offer, for the tests of the management. */
+/** Two gateways and a witness with a new version available, for admin API tests. */
 
 import type { UpgradeRow, UpgradeService } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -1,4 +1,4 @@
-/** Webmail servers, accounts and policy in memory, for the tests of the management. */
+/** In-memory webmail servers, accounts and policy, for admin API tests. */
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import type {
   WebmailServerRow,

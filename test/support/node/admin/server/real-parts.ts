@@ -1,6 +1,6 @@
 /**
- * What the ports of the management are made of, for real: a ledger and a `keys` process inside the test's own, on a scratch
- * folder, and read models that follow them. No gateway, no mail.
+ * The real dependencies of the admin services: a ledger and a `keys` process inside the test's process, on a scratch
+ * folder, and read models that follow them. There is no gateway and no mail.
  */
 import { randomUUID } from 'node:crypto';
 import pino from 'pino';
@@ -24,7 +24,7 @@ const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2h
 
 export interface RealParts {
   readonly parts: CertificatesDeps & { readonly nowMs: () => number };
-  /** A request of this operator, or of `cli`, now. */
+  /** A request by this operator, or by `cli`, at the current time. */
   by(who: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
   /** Moves the clock of `by` and `nowMs`. */

@@ -1,4 +1,4 @@
-/** The management inside the test's own process, on free ports and a scratch data folder, over ports in memory. */
+/** The admin server inside the test's process, on free ports and a scratch data folder, with in-memory services. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,11 +35,11 @@ export interface RunningWeb {
 interface RunningWebOptions {
   readonly pageRoot?: string;
   readonly trustedProxies?: readonly string[];
-  /** In place of the one over a log in memory. */
+  /** Replaces the one that uses an in-memory log. */
   readonly signIn?: DemoState['signIn'];
   /** Called before the journals are first read. */
   readonly prepare?: (layout: Layout) => void;
-  /** In place of those in memory. */
+  /** Replace the in-memory services. */
   readonly realPorts?: Partial<AdminServices>;
 }
 
@@ -56,7 +56,7 @@ export async function runningWeb({
   const lines: Record<string, unknown>[] = [];
   const log = pino({}, { write: (line) => lines.push(JSON.parse(line)) });
   prepare?.(layout);
-  let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
+  let clockMs = Date.now(); // The clock stands still, so that a test's duration affects nothing.
   const now = (): number => clockMs;
   const state = demoState(now);
   const held = await localTraces(
@@ -77,7 +77,7 @@ export async function runningWeb({
       trace,
       flow: held.flow,
       signIn: signIn ?? { ...state.signIn, log },
-      // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
+      // The unscoped services; the procedure tests check that unauthorised callers cannot reach them.
       within: () => ({ services: ports, trace }),
       publications: () => null,
       ...(pageRoot === undefined ? {} : { pageRoot }),

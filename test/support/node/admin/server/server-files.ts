@@ -1,4 +1,4 @@
-/** Files as an authority hands them out for a TLS server, made by OpenSSL in a scratch folder. */
+/** TLS server files as a CA supplies them, created by OpenSSL in a scratch folder. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

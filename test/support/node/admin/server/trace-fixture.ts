@@ -1,4 +1,4 @@
-/** Journals of a few mails, as the processes write them, for the trace index and the page. */
+/** Journals of a few messages, as the processes write them, for the trace index and the admin UI. */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** A browser's side of the management's API, as far as a test needs it: calls, cookie, headers. */
+/** The browser's side of the admin API, as far as tests need it: calls, cookie and headers. */
 export interface WebAnswer {
   readonly status: number;
   readonly data: unknown;

@@ -1,4 +1,4 @@
-/** The PDF reader of browsers (pdf.js), without a browser: what stands in a PDF, and where its buttons lead. */
+/** The PDF reader of browsers (pdf.js), without a browser: the text of a PDF, and the targets of its buttons. */
 import { getDocument } from 'pdfjs-dist/legacy/build/pdf.mjs';
 
 export interface ReadPdf {
@@ -8,7 +8,7 @@ export interface ReadPdf {
   readonly links: readonly string[];
 }
 
-/** Rejects when the password is not the one. */
+/** Rejects if the password is wrong. */
 export async function readByPdfJs(pdf: Uint8Array, password: string): Promise<ReadPdf> {
   const task = getDocument({ data: Uint8Array.from(pdf), password, verbosity: 0, useSystemFonts: false });
   try {

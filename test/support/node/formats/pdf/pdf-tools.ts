@@ -1,6 +1,4 @@
-/**
- * Mails made for PDF tests, and what other programs say about the PDF: qpdf, poppler, MuPDF, pdf.js.
- */
+/** Messages for PDF tests, and the verdicts of other programs on the PDF: qpdf, poppler, MuPDF and pdf.js. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +15,7 @@ export const PASSWORD = 'Grüße-from-42';
 const folder = new URL('../../../fixtures/pdf/', import.meta.url);
 export const pdfFixture = (name: string): Buffer => readFileSync(new URL(name, folder));
 
-/** A part of a mail: header lines and content; binary content as base64. */
+/** A MIME part from header lines and content. Binary content is encoded as base64. */
 export function part(headers: readonly string[], content: string | Buffer): string {
   if (typeof content === 'string') return `${headers.join('\r\n')}\r\n\r\n${content}\r\n`;
   const base64 = content.toString('base64').replace(/.{76}/g, '$&\r\n');
@@ -43,7 +41,7 @@ export function textMail(subject: string, text: string, type = 'text/plain; char
   return Buffer.from(`${head.join('\r\n')}\r\n\r\n${text}`);
 }
 
-/** HTML with the pictures of the fixtures beside it, as `cid:logo@clinic`, `cid:photo@clinic`, `cid:dot@clinic`. */
+/** HTML with the fixture images as related parts: `cid:logo@clinic`, `cid:photo@clinic`, `cid:dot@clinic`. */
 export function htmlMail(subject: string, html: string): Buffer {
   const picture = (name: string, type: string) =>
     part([`Content-Type: image/${type}`, `Content-ID: <${name.split('.')[0]}@klinik>`], pdfFixture(name));
@@ -78,7 +76,7 @@ export function pdfOf(mail: Buffer, changes: Partial<PdfRequest> = {}): Buffer {
   return Buffer.concat([...made.pieces].map((piece) => Uint8Array.from(piece)));
 }
 
-/** A PDF as a file, for programs. Removed with its folder by `close`. */
+/** A PDF as a file, for external programs. `close` removes it with its folder. */
 export class PdfOnDisk {
   readonly folder = mkdtempSync(join(tmpdir(), 'sealgate-pdf-'));
   readonly path = join(this.folder, 'mail.pdf');
@@ -105,7 +103,7 @@ export class PdfOnDisk {
     return { status: done.status ?? -1, out: done.stdout, err: done.stderr };
   }
 
-  /** qpdf reads every object, poppler and MuPDF draw every page (`draw`); none has anything to say. */
+  /** Asserts that qpdf reads every object, and poppler and MuPDF render every page (`draw`), without a warning. */
   check(draw = true): void {
     const qpdf = this.run('qpdf', ['--check', this.path]);
     assert.equal(qpdf.status, 0, qpdf.out + qpdf.err);
@@ -139,7 +137,7 @@ export class PdfOnDisk {
     return readFileSync(target);
   }
 
-  /** The whole document in the clear, each object readable: what an inspector would look at. */
+  /** The whole document decrypted, with every object readable, for inspection. */
   opened(): string {
     const target = join(this.folder, 'clear.pdf');
     const args = ['--decrypt', '--qdf', '--object-streams=disable', this.path, target];
@@ -148,7 +146,7 @@ export class PdfOnDisk {
   }
 }
 
-/** Runs `look` on the PDF of a mail. */
+/** Runs `look` on the PDF of a message. */
 export function withPdf<T>(pdf: Buffer, look: (disk: PdfOnDisk) => T, password = PASSWORD): T {
   const disk = new PdfOnDisk(pdf, password);
   try {

@@ -1,9 +1,9 @@
-/** Debian's Chromium as the second renderer, without a process around it; shut in as far as this machine allows. */
+/** Debian's Chromium as the second renderer, without the render process, sandboxed as far as this machine allows. */
 import { detectConfinement, printOnce } from '#node/formats/render/chromium.ts';
 import type { PrintPages } from '#node/formats/render/port.ts';
 
 export const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium';
-/** Slow machines with several tests at once. */
+/** Allows for slow machines that run several tests at once. */
 const BUDGET = { program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 };
 
 export function browserHere(budget: Partial<typeof BUDGET> = {}): PrintPages {

@@ -1,6 +1,6 @@
 /**
- * The people of the examples in docs/guides/rules.md: Alice writes from example.org, Bob has a certificate, Pat an OpenPGP key, and nobody else
- * has either.
+ * The users in the examples of docs/guides/rules.md: Alice writes from example.org, Bob has a certificate, Pat has an
+ * OpenPGP key, and nobody else has either.
  */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
@@ -14,7 +14,7 @@ const OURS = 'example.org';
 const isOurs = (address: string): boolean => address.endsWith(`@${OURS}`);
 const COMMON = { organisation: 'first', position: '1' };
 const IN_FORCE = { owner: null, position: '1', book: { version: 1 as const, commands: {}, rules: [] } };
-/** Of Bob, for a hundred years. Nobody has its key. */
+/** Bob's, valid for a hundred years. Nobody has its private key. */
 export const CERTIFICATE = Buffer.from(
   [
     'MIIBkzCCATmgAwIBAgIUWN+nVC2yC6VJXhEiPWBm5wscTZgwCgYIKoZIzj0EAwIwDjEMMAoGA1UEAwwDQm9iMCAXDTI2MTIyMDE1MzYyNFoYDz',
@@ -25,7 +25,7 @@ export const CERTIFICATE = Buffer.from(
   ].join(''),
   'base64',
 );
-const OPENPGP_KEY = new Uint8Array(0); // Only that there is one is looked at.
+const OPENPGP_KEY = new Uint8Array(0); // Only its existence is checked.
 
 const BOARD: PersonFacts = { attributes: { department: ['Management'] }, groups: ['Board'] };
 const personOf = (address: string | null): PersonFacts => (address === `ceo@${OURS}` ? BOARD : UNLISTED);
@@ -49,7 +49,7 @@ const recipientFacts = (address: string): RecipientKeys => ({
   webmail: { hasAccount: false, whyNot: '' },
 });
 
-/** What the gateway knows of everybody in the examples. */
+/** What the gateway knows about everyone in the examples. */
 export function factsAbout({ sender, zone, recipients }: FactsRequest): FactsResponse {
   const ours = sender !== null && isOurs(sender) && zone === 'inside';
   return {

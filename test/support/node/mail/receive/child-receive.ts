@@ -1,4 +1,4 @@
-/** The receiving process as a program of its own, under the permission model, as the supervisor starts it. */
+/** The receive process as a separate program under the permission model, as the supervisor starts it. */
 
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import type { SpoolFolder } from './running-receive.ts';
 
 export interface ChildReceive {
   readonly port: number;
-  /** Of the process, or of the program that runs it. */
+  /** The ID of the process, or of the program that runs it. */
   readonly pid: number;
   /** Lines of its log. */
   readonly log: string[];
@@ -36,12 +36,12 @@ export interface ChildOptions {
   /** A program that runs Node, such as strace with its arguments. */
   readonly before?: readonly string[];
   readonly freeBytesMin?: number;
-  /** Of the thread pool, where the syncs run. */
+  /** The size of the thread pool, which runs the syncs. */
   readonly threads?: number;
 }
 
 const running = new Set<ChildReceive>();
-/** For `after`: a test that failed leaves no process behind. */
+/** For `after`, so that a failed test leaves no process behind. */
 export async function endAllChildren(): Promise<void> {
   await Promise.all([...running].map((receive) => receive.end('SIGKILL')));
 }

@@ -1,4 +1,4 @@
-/** A receiving process for tests, inside this one, on free ports and in a folder of its own. */
+/** A receive process for tests, inside the test's process, on free ports and in its own folder. */
 
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ export interface SpooledMail {
 export interface SpoolFolder {
   readonly root: string;
   readonly layout: Layout;
-  /** All mails in `ready`, opened, oldest first. */
+  /** All messages in `ready`, decrypted, oldest first. */
   mails(): Promise<SpooledMail[]>;
   mail(fileName: string): Promise<SpooledMail>;
   remove(): void;
@@ -61,22 +61,22 @@ export function spoolFolder(parent: string = tmpdir()): SpoolFolder {
 
 export type ReceiveSettings = Partial<Omit<Settings['receive'], 'listeners'>> & {
   readonly peers?: string[];
-  /** Of the listener for the outside. */
+  /** Applies to the outside listener. */
   readonly asksCertificate?: boolean;
-  /** With it there are listeners for devices. */
+  /** If given, there are also listeners for devices. */
   readonly devices?: DevicesFile;
 };
 
 export interface RunningReceive extends SpoolFolder {
   readonly inside: number;
   readonly outside: number;
-  /** For devices: with STARTTLS, and with TLS from the start. */
+  /** For devices: one port with STARTTLS, and one with implicit TLS. */
   readonly submission: number;
   readonly submissionTls: number;
   stop(): Promise<void>;
 }
 
-/** `mailServerPort`: where mail for `ours.example` goes; without it nobody can be asked for recipients. */
+/** `mailServerPort`: where mail for `ours.example` goes. Without it, recipients cannot be verified. */
 export async function runningReceive(
   receive: ReceiveSettings = {},
   mailServerPort?: number,

@@ -1,4 +1,4 @@
-/** A certificate for the listeners of a test, by nobody's authority. */
+/** A self-signed certificate for a test's listeners. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 

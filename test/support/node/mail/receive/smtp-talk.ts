@@ -1,4 +1,4 @@
-/** A raw SMTP client that says exactly what the test tells it to say. */
+/** A raw SMTP client that sends exactly what the test tells it to. */
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
@@ -31,7 +31,7 @@ export class SmtpTalk {
     return talk;
   }
 
-  /** Greeting and EHLO done. */
+  /** Connects, reads the greeting, and sends EHLO. */
   static async greeted(port: number): Promise<SmtpTalk> {
     const talk = await SmtpTalk.to(port);
     await talk.expect(220);
@@ -55,7 +55,7 @@ export class SmtpTalk {
     this.socket.write(text);
   }
 
-  /** The next whole answer; null when the server closed. */
+  /** The next complete reply; null if the server has closed the connection. */
   async answer(waitMs = WAIT_MS): Promise<Answer | null> {
     const untilMs = performance.now() + waitMs;
     for (;;) {
@@ -79,7 +79,7 @@ export class SmtpTalk {
     }
   }
 
-  /** `start`: `250` or `250 2.1.0`. Gives the last line. */
+  /** `start`: `250` or `250 2.1.0`. Returns the last line. */
   async expect(start: number | string, waitMs = WAIT_MS): Promise<string> {
     const answer = await this.answer(waitMs);
     const line = answer?.lines.at(-1) ?? 'connection closed';
@@ -96,7 +96,7 @@ export class SmtpTalk {
     assert.equal(await this.answer(), null);
   }
 
-  /** Everything up to the octets of the message. */
+  /** Sends everything up to the message data. */
   async envelope(from = 'a@sender.example', to = 'b@ours.example'): Promise<void> {
     await this.says(`MAIL FROM:<${from}>`, 250);
     await this.says(`RCPT TO:<${to}>`, 250);

@@ -1,4 +1,4 @@
-/** An authority for TLS certificates, by the real OpenSSL, in a folder of its own. */
+/** A CA for TLS certificates, using the real OpenSSL in its own folder. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export interface TlsIdentity {
   readonly certFile: string;
   readonly keyFile: string;
-  /** PEM; with the issuing authority behind it. */
+  /** PEM, followed by the issuing CA. */
   readonly cert: string;
   readonly key: string;
 }
@@ -24,7 +24,7 @@ export interface IdentityOptions {
 
 export interface TlsAuthority {
   readonly folder: string;
-  /** PEM of the root. */
+  /** The root certificate, as PEM. */
   readonly root: string;
   /** `names`: DNS names. */
   issue(names: readonly string[], options?: IdentityOptions): TlsIdentity;

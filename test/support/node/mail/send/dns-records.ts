@@ -13,10 +13,10 @@ const NUMBERS = { A: 1, CNAME: 5, MX: 15, TXT: 16, TLSA: 52 } as const;
 export function dnsRecord(name: string, type: keyof typeof NUMBERS, data: unknown): DnsRecord {
   const { record } = packets as unknown as Record<'record', (type: string) => Encoder>;
   const { encode } = record(type);
-  return { name, type: NUMBERS[type], data: encode(data).subarray(2) }; // Without its length.
+  return { name, type: NUMBERS[type], data: encode(data).subarray(2) }; // Without its length prefix.
 }
 
-/** `form`: usage, selector, matching type, as `3 1 1`. At every port of the host. */
+/** `form`: usage, selector and matching type, such as `3 1 1`. Applies to every port of the host. */
 export function tlsaFor(host: string, form: string, pem: string): DnsRecord {
   const [usage, selector, matchingType] = form.split(' ').map(Number);
   const certificate = new X509Certificate(pem);

@@ -1,4 +1,4 @@
-/** A mail server for tests that answers as it is told, and keeps what it got. */
+/** A scripted mail server for tests, which stores what it receives. */
 import { createServer, type Server, type Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 
@@ -8,11 +8,11 @@ export interface GotMail {
   /** As on the wire, dot-stuffing removed, without the final dot. */
   readonly raw: Buffer;
   readonly session: number;
-  /** It came by BDAT. */
+  /** It arrived with BDAT. */
   readonly chunked?: true;
 }
 
-/** Bytes to write, or what to do instead of an answer. */
+/** Bytes to write, or what to do instead of replying. */
 export type Reply = string | 'drop' | 'silent';
 
 type Later<T> = T | Promise<T>;
@@ -20,21 +20,21 @@ type Later<T> = T | Promise<T>;
 export interface HopScript {
   readonly ehlo?: readonly string[];
   readonly greeting?: (session: number) => Later<Reply>;
-  /** The answer to a command line; undefined = the usual one. `body` answers the final dot. */
+  /** The reply to a command line; undefined for the default. `body` stands for the final dot. */
   readonly on?: (line: string, session: number) => Later<Reply | undefined>;
   readonly body?: (mail: GotMail) => Later<Reply | undefined>;
-  /** Said in the middle of a mail, once, when so many octets of it are here. */
+  /** Sent once in the middle of a message, after this many bytes of it have arrived. */
   readonly midway?: { readonly afterBytes: number; readonly reply: Reply };
-  /** How commands out of order are refused; as Postfix does it unless told otherwise. */
+  /** How out-of-order commands are rejected; as Postfix does by default. */
   readonly disorder?: Disorder;
   readonly tls?: SecureContext;
   /** TLS begins before the greeting, as on port 465. */
   readonly tlsAtOnce?: SecureContext;
-  /** After the reply to STARTTLS: no handshake but this. */
+  /** What happens instead of the handshake, after the reply to STARTTLS. */
   readonly handshake?: 'garbage' | 'drop' | 'silent';
-  /** Written right behind the reply to STARTTLS, in clear. */
+  /** Written unencrypted, directly after the reply to STARTTLS. */
   readonly injected?: string;
-  /** Reads and writes one octet at a time, with this pause. */
+  /** Reads and writes one byte at a time, with this pause. */
   readonly trickleMs?: number;
 }
 
@@ -44,7 +44,7 @@ export interface Disorder {
   readonly dataWithAllRefused: string;
 }
 
-/** The words of the servers themselves. */
+/** The wording of the real servers. */
 export const POSTFIX: Disorder = {
   rcptWithoutMail: '503 5.5.1 Error: need MAIL command',
   dataWithoutRcpt: '503 5.5.1 Error: need RCPT command',
@@ -70,7 +70,7 @@ export interface NextHop {
   /** The client's address in each session. */
   readonly clients: string[];
   sessions: number;
-  /** At the same moment, most. */
+  /** The peak number of concurrent sessions. */
   openMax: number;
   script: HopScript;
   close(): Promise<void>;
@@ -121,11 +121,11 @@ interface Transaction {
 function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): void {
   let pending = Buffer.alloc(0);
   let inBody = false;
-  /** Octets of a chunk still to come; a mail by BDAT is one chunk here. */
+  /** The remaining bytes of a chunk. Here a BDAT message is a single chunk. */
   let chunkBytes = -1;
   let upgraded = false;
   let isMidway = false;
-  /** null: no MAIL that was taken. */
+  /** Null until a MAIL command is accepted. */
   let mail: Transaction | null = null;
 
   function say(reply: Reply): void {
@@ -204,7 +204,7 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     serve(hop, secure, session, false);
   }
 
-  /** False: the mail is not here to its end. */
+  /** False if the message has not arrived completely. */
   async function takeBody(): Promise<boolean> {
     const { midway } = hop.script;
     if (midway && !isMidway && pending.length >= midway.afterBytes) {
@@ -245,7 +245,7 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
   }
 
   let isBusy = false;
-  /** One command after the other, also when the answer takes its time. */
+  /** Handles commands in order, even if a reply is delayed. */
   async function work(): Promise<void> {
     if (isBusy) return;
     isBusy = true;

@@ -1,4 +1,4 @@
-/** Postfix's smtp-sink and Postfix itself as next hops, on free ports, in folders of their own. */
+/** Postfix's smtp-sink and Postfix itself as next hops, on free ports and in their own folders. */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ export interface RealServer {
   stop(): Promise<void>;
 }
 
-/** Takes everything and keeps nothing. */
+/** Accepts everything and keeps nothing. */
 export async function smtpSink(): Promise<RealServer> {
   const port = await freePort();
   const user = process.getuid?.() === 0 ? ['-u', 'nobody'] : [];
@@ -58,9 +58,9 @@ export interface Postfix extends RealServer {
   goOn(): void;
   /** What was delivered, as files. */
   delivered(): string[];
-  /** How many mails wait for another attempt. */
+  /** The number of deferred messages. */
   deferred(): number;
-  /** Tries them now. */
+  /** Retries them now. */
   flush(): void;
 }
 
@@ -73,7 +73,10 @@ function mainCf(lines: readonly string[]): string {
   return `${[...new Map(parameters.map((text) => [/^\w+/.exec(text)?.[0] ?? text, text])).values()].join('\n')}\n`;
 }
 
-/** A whole Postfix that delivers `*@postfix.example` into a maildir. Needs root, as Postfix does. `services`: of master.cf. */
+/**
+ * A complete Postfix that delivers `*@postfix.example` into a maildir. Needs root, as Postfix does. `services`: lines
+ * for master.cf.
+ */
 export async function postfix(
   settings: readonly string[] = [],
   services: readonly string[] = [],

@@ -1,4 +1,4 @@
-/** A sending process for tests, inside this one, in a folder of its own, with a clock that the test moves. */
+/** A send process for tests, inside the test's process, in its own folder and with a manual clock. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,10 +26,10 @@ export interface NewMail {
 export interface SendFolder {
   readonly root: string;
   readonly layout: Layout;
-  /** Queues a mail and gives its id. */
+  /** Queues a message and returns its ID. */
   queue(mail?: NewMail): Promise<string>;
   readonly writer: QueueWriter;
-  /** Ids of the mails in the queue. */
+  /** The IDs of the queued messages. */
   queued(): string[];
   trace(): SendTraceRecord[];
   remove(): void;
@@ -109,7 +109,7 @@ export interface RunningSend extends SendFolder {
   start(): Promise<void>;
 }
 
-/** `dialOf`: another way to destinations than DNS and the Internet, where `routes` names none. */
+/** `dialOf` replaces DNS and the Internet for destinations that `routes` does not cover. */
 export async function runningSend(
   routes: readonly Route[],
   send: Partial<Settings['send']> = {},
@@ -136,7 +136,7 @@ export async function runningSend(
   return { ...folder, clock, settings, stop, start: begin };
 }
 
-const SOON_MS = 20_000; // Machines are shared; what works takes some milliseconds.
+const SOON_MS = 20_000; // The timeout allows for shared machines; success takes a few milliseconds.
 
 export function soon(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   return until(condition, SOON_MS, () => what);

@@ -1,4 +1,4 @@
-/** The sending process as the supervisor starts it: a child under the permission model, with a settings file. */
+/** The send process as the supervisor starts it: a child under the permission model, with a settings file. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ export interface SendChild {
   /** Resolves with the signal or the exit code. */
   readonly ended: Promise<string>;
   kill(signal: NodeJS.Signals): Promise<string>;
-  /** The most memory it ever used. */
+  /** Its peak memory use. */
   peakBytes(): number;
 }
 
@@ -22,7 +22,7 @@ export function writeSettings(folder: SendFolder, routes: readonly Route[], send
   return path;
 }
 
-/** Resolves when it says that it is ready. */
+/** Resolves when it reports that it is ready. */
 export async function sendChild(folder: SendFolder, settingsFile: string): Promise<SendChild> {
   const settings = loadSettings(settingsFile, undefined);
   const args = [...sendPermissions(settings, folder.layout), PROGRAM, 'send', '--config', settingsFile];

@@ -1,4 +1,4 @@
-/** People of ours with real keys in a scratch log, as the key server sees them. */
+/** Users with real keys in a scratch log, as the key server sees them. */
 
 import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
@@ -15,11 +15,11 @@ export interface PublishedPeople {
   readonly gateway: ScratchGateway;
   readonly models: ReadModels;
   readonly keys: PublicKeysPort;
-  /** After further events. */
+  /** Call after recording further events. */
   update(): Promise<void>;
 }
 
-/** `nowMs`: when the keys are asked for. */
+/** `nowMs`: the time of the lookups. */
 export async function publishedPeople(nowMs: () => number = Date.now): Promise<PublishedPeople> {
   const gateway = await scratchGateway();
   const models = new ReadModels();

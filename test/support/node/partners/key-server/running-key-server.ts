@@ -1,4 +1,4 @@
-/** The key server on a free port of the loopback, over whatever keys it is given. */
+/** The key server on a free loopback port, serving the given keys. */
 import { pino } from 'pino';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';

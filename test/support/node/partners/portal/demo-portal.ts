@@ -1,4 +1,4 @@
-/** The portal's server on a folder of its own, with a stand-in desk: for tests of its pages and forms. */
+/** The portal server in its own folder, with a stub back end, for tests of its pages and forms. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -32,7 +32,7 @@ export const valid: Extract<SessionView, { kind: 'valid' }> = {
 export interface DemoPortal {
   readonly url: string;
   readonly folder: string;
-  /** Opens what the portal sealed. */
+  /** Decrypts what the portal has sealed. */
   readonly privateKey: KeyObject;
   dispose(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Webmail servers as the gateways see them, over real TLS, and the courier of a gateway between them. */
+/** Webmail servers as the gateways see them, over real TLS, and a gateway's courier between them. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,12 +39,12 @@ export interface TestServer {
   readonly port: number;
   readonly settings: () => SharedSettings | null;
   readonly lost: LostItem[];
-  /** As the gateways know it; paired at the first word. */
+  /** The route to it, as the gateways know it; it is paired on first contact. */
   wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailRoute>;
-  /** A partner has written this. */
+  /** Stores a post as if an external user had written it. */
   write(name: string, text: string): void;
   stop(): Promise<void>;
-  /** Again, on the same disk and port. */
+  /** Restarts it on the same disk and port. */
   again(): Promise<TestServer>;
   remove(): Promise<void>;
 }
@@ -112,11 +112,11 @@ export interface TestCourier {
   readonly back: string[];
   follow(...ways: readonly WebmailRoute[]): void;
   state(): WebmailState;
-  /** Files of posts on the gateway. */
+  /** The post files on the gateway. */
   posts(): string[];
-  /** As the mail line marks one. */
+  /** Marks a post as the pipeline does. */
   mark(name: string, end: 'taken' | 'refused'): void;
-  /** Ends it as a kill does: what is on disk stays as it is. */
+  /** Restarts it as after a kill, leaving the disk as it is. */
   again(): Promise<TestCourier>;
   remove(): Promise<void>;
 }

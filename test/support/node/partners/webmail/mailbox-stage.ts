@@ -1,4 +1,4 @@
-/** A webmail server with one mailbox and its owner signed in, without any gateway: the real store, door and session process. */
+/** A webmail server with one mailbox whose owner is signed in, without a gateway: the real store, front end and session process. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,7 @@ import { type Visitor, visitorAt } from '../../../gateway/webmail-stage.ts';
 
 export const ADDRESS = 'mia@client.example';
 export const PASSWORD = 'green piano over seven hills';
-/** The clock of this server is wrong. */
+/** This server's clock is wrong on purpose. */
 export const CLOCK_LATE_MS = 3_600_000;
 const look = {
   organisation: 'Kanzlei Berg',
@@ -39,15 +39,15 @@ export interface MailboxStage {
   readonly url: string;
   readonly store: MailboxStore;
   readonly mailbox: string;
-  /** For the gateways. */
+  /** Notifications for the gateways. */
   readonly notes: readonly Note[];
   readonly visitor: Visitor;
-  /** Gives its name. */
+  /** Returns its name. */
   put(
     mail: string | Uint8Array,
     facts?: { kind?: 'm' | 's'; atMs?: number; expiresAtMs?: number | null },
   ): Promise<string>;
-  /** Of another partner, with the same password. */
+  /** Opens another external user's account, with the same password. */
   openAccount(address: string): Promise<unknown>;
   signIn(address?: string): Promise<Visitor>;
   close(): Promise<void>;
@@ -63,7 +63,7 @@ export async function mailboxStage(): Promise<MailboxStage> {
   const shared: SharedSettings = {
     ...{
       v: 1,
-      url: `http://localhost:${port}/`, // As a browser of this machine may make passkeys for it.
+      url: `http://localhost:${port}/`, // A URL for which a local browser may create passkeys.
       nameKey,
       spoolKey: newBoxKey().publicKey.toString('base64url'),
     },
@@ -153,7 +153,7 @@ export async function mailboxStage(): Promise<MailboxStage> {
   };
 }
 
-/** As the mail line writes it. */
+/** As the pipeline writes it. */
 function headerOf(bytes: Uint8Array, atMs: number): MessageHeader {
   const parsed = parseMime(octetsOf(bytes));
   const content = parsed.kind === 'failed' ? null : mailContent(parsed.mail);

@@ -1,4 +1,4 @@
-/** A store of mailboxes in a folder of its own, and rows and mails to put into it. */
+/** A mailbox store in its own folder, with rows and messages to put into it. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

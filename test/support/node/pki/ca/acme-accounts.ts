@@ -1,7 +1,7 @@
 /** Accounts, nonces and signatures of the ACME test server: RFC 8555 §6.2 to §6.5, and §7.3. */
 import { createHash, createHmac, createPublicKey, type JsonWebKey, randomBytes, verify } from 'node:crypto';
 
-/** What the authority told its customer (RFC 8555 §7.3.4). */
+/** The external account binding that the CA gave its customer (RFC 8555 §7.3.4). */
 export const BINDING = { id: 'contract-12', macKey: randomBytes(32).toString('base64url') };
 
 export type Payload = Readonly<Record<string, unknown>>;
@@ -40,7 +40,7 @@ export class AcmeAccounts {
     return nonce;
   }
 
-  /** Who sent it, and what; or why it does not count. */
+  /** Returns the sender and the payload, or why the request is rejected. */
   read(url: string, body: string): Signed | { readonly refused: Payload } {
     const jws = JSON.parse(body) as Jws;
     const head = decoded(jws.protected) as Readonly<Record<'alg' | 'nonce' | 'url' | 'kid', string>> & {
@@ -59,7 +59,7 @@ export class AcmeAccounts {
     return { refused: problem('unauthorized', 'bad signature') };
   }
 
-  /** Null: it has an account now. */
+  /** Returns null if it now has an account. */
   register(url: string, { jwk, account, payload }: Signed): Payload | null {
     if (this.#keys.has(account)) return null;
     const { contact = [], externalAccountBinding: jws } = payload as {

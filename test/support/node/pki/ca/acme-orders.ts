@@ -1,15 +1,15 @@
-/** Orders of the ACME test server, and how it judges the answer to its mail: RFC 8555 §7.4 and §7.5, RFC 8823 §3. */
+/** Orders of the ACME test server, and how it validates the reply to its email: RFC 8555 §7.4 and §7.5, RFC 8823 §3. */
 import { createHash, randomBytes } from 'node:crypto';
 import { type Payload, problem, type Signed } from './acme-accounts.ts';
 
 export interface Order {
   readonly address: string;
   readonly account: string;
-  /** Of the token: by mail, and by HTTPS. */
+  /** The two parts of the token: one sent by email, and one over HTTPS. */
   readonly parts: readonly [string, string];
   status: 'pending' | 'ready' | 'processing' | 'valid' | 'invalid';
   problem: Payload | null;
-  /** RFC 8823 §3 (7.): the client has said that it answered. */
+  /** RFC 8823 §3 (7.): the client has reported that it replied. */
   told: boolean;
   response: string | null;
   certificate: string;
@@ -17,7 +17,7 @@ export interface Order {
 
 const part = (): string => randomBytes(16).toString('base64url');
 
-/** Null: it is not for a mail address. */
+/** Null if it is not for an email address. */
 export function newOrder({ account, payload }: Signed): Order | null {
   const [identifier] = payload.identifiers as { type: string; value: string }[];
   if (identifier?.type !== 'email') return null;
@@ -52,7 +52,7 @@ export function authorizationBody(order: Order, origin: string, id: string, from
   return { status, challenges: [{ type: 'other-00' }, challenge] };
 }
 
-/** RFC 8823 §3.2: the token of the challenge, and what the mail answers. */
+/** RFC 8823 §3.2: the challenge token, and the response in the message. */
 export function responseIn(mail: string): { readonly token: string; readonly response: string } {
   const token = /^Subject: Re: ACME:\s+(\S+)\r$/m.exec(mail)?.[1];
   const block = /^-----BEGIN ACME RESPONSE-----\r\n([\s\S]*?)-----END ACME RESPONSE-----\r$/m;

@@ -1,6 +1,6 @@
 /**
- * An ACME server for tests that proves mail addresses, written from RFC 8555 and RFC 8823. It checks each signature, nonce and
- * binding; OpenSSL issues the certificates. Its mails go out and come in by whoever runs it.
+ * An ACME test server that validates email addresses, written from RFC 8555 and RFC 8823. It checks every signature,
+ * nonce and binding, and OpenSSL issues the certificates. The caller carries its emails in both directions.
  */
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
@@ -28,17 +28,17 @@ export interface AcmeReply {
 export interface AcmeServer {
   readonly url: string;
   readonly from: string;
-  /** PEM: who issued the certificate of the server itself. */
+  /** The issuer of the server's own TLS certificate, as PEM. */
   readonly trust: string;
-  /** PEM of the root of the certificates that it issues. */
+  /** The root of the certificates that it issues, as PEM. */
   readonly root: Buffer;
   readonly orders: readonly Order[];
   readonly contacts: readonly string[];
-  /** Answers the next requests for a resource otherwise; null: as it should. */
+  /** Overrides the responses to the next requests for a resource; null restores normal behaviour. */
   answerWith(reply: ((resource: string) => AcmeReply | null) | null): void;
   /** How it joins the parts of the token: RFC 8823 leaves that open. */
   join(how: 'octets' | 'text'): void;
-  /** A mail that answers a challenge (RFC 8823 §3.2); its DKIM signature is the matter of whoever sends it. */
+  /** Receives a reply to a challenge (RFC 8823 §3.2). Its DKIM signature is not checked here. */
   receive(mail: string): void;
   close(): Promise<void>;
 }
@@ -49,7 +49,7 @@ type Answer = readonly [
   headers?: Readonly<Record<string, string>> | undefined,
 ];
 
-/** `send`: brings the mail to the person. */
+/** `send` delivers the challenge email to the user. */
 export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<AcmeServer> {
   const authority = issuingServer('Acme Ltd');
   const { file } = authority;
@@ -95,7 +95,7 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
     switch (resource) {
       case 'authorization':
         if (order.status === 'pending') {
-          // RFC 8823 §3 (4.): after the answer.
+          // RFC 8823 §3 (4.): after the response.
           setImmediate(send, { from: FROM, to: order.address, subject: `ACME: ${order.parts[0]}` });
         }
         return [200, authorizationBody(order, origin, id, FROM)];

@@ -13,7 +13,7 @@ export const EST_USER = { name: 'gateway', password: 'correct horse' };
 interface Asked {
   readonly operation: string;
   readonly contentType: string | undefined;
-  /** Whose certificate was shown in TLS. */
+  /** The subject of the TLS client certificate. */
   readonly peer: string | undefined;
   /** PKCS#10, DER. */
   readonly request: Buffer;
@@ -27,19 +27,19 @@ export interface EstReply {
 
 export interface EstServer {
   readonly url: string;
-  /** PEM: who issued the certificate of the server itself. */
+  /** The issuer of the server's own TLS certificate, as PEM. */
   readonly trust: string;
-  /** PEM of the root of the certificates that it issues. */
+  /** The root of the certificates that it issues, as PEM. */
   readonly root: Buffer;
-  /** Requests for certificates. */
+  /** The certificate requests so far. */
   readonly asked: readonly Asked[];
-  /** PEM, certificate and key: a client of this server. */
+  /** A client certificate and key for this server, as PEM. */
   readonly client: string;
-  /** What requests are to have (§4.5.2), in base64. */
+  /** Sets the required CSR attributes (§4.5.2), in base64. */
   wants(attributes: string): void;
-  /** How it answers the next requests; null: with a certificate. */
+  /** Overrides the responses to the next requests; null responds with a certificate. */
   answerWith(reply: ((operation: string) => EstReply | null) | null): void;
-  /** What it would answer to another request; `names`: whether the certificate names what the request does. */
+  /** Its response to another request. `names`: whether the certificate has the requested names. */
   certificateFor(request: Buffer, names?: boolean): string;
   run(args: readonly string[], input?: Buffer | string): Buffer;
   close(): Promise<void>;
@@ -49,7 +49,7 @@ export async function estServer(): Promise<EstServer> {
   const authority = issuingServer('Est Ltd');
   const { run, file } = authority;
   authority.issue('client', null);
-  /** §4.2.3: certificates alone, in base64. */
+  /** §4.2.3: a certs-only message, in base64. */
   const wrapped = (...names: readonly string[]): string => {
     const files = names.flatMap((name) => ['-certfile', name]);
     return run(['crl2pkcs7', '-nocrl', '-outform', 'DER', ...files])

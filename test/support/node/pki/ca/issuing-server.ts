@@ -1,4 +1,4 @@
-/** What test servers of other authorities share: an OpenSSL authority that answers requests, and a certificate for HTTPS. */
+/** What the test servers for external CAs share: an OpenSSL CA that answers requests, and a certificate for HTTPS. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +7,8 @@ import { type OpensslAuthority, opensslAuthority } from '../../../gateway/openss
 export interface IssuingServer extends OpensslAuthority {
   file(name: string): Buffer;
   /**
-   * Makes `issued.pem` of a request (PKCS#10, DER). `names`: whether the certificate names what the request does. The subject is
-   * the authority's own.
+   * Creates `issued.pem` from a request (PKCS#10, DER). `names`: whether the certificate has the requested names. The
+   * CA chooses the subject.
    */
   answer(request: Buffer, names?: boolean): void;
 }

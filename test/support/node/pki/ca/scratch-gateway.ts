@@ -1,4 +1,4 @@
-/** The real log and the real `keys` process in a scratch folder, for the authority's tests. */
+/** The real log and the real `keys` process in a scratch folder, for the CA tests. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ export const SETTINGS: CaSettings = {
   organization: 'Example Ltd',
   country: 'NL',
   crlUrl: 'http://gateway.example.org/ca.crl',
-  // Small keys: their making is not what is tested.
+  // Small keys, because key generation is not under test.
   rootKey: { type: 'ec', curve: 'P-384' },
   issuingKey: { type: 'ec', curve: 'P-256' },
   serversKey: { type: 'ec', curve: 'P-256' },

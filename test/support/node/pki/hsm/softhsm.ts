@@ -1,8 +1,8 @@
 /**
- * SoftHSM with tokens of the test, in a temporary folder: a real PKCS#11 module, whose keys lie in files.
+ * SoftHSM with the test's tokens in a temporary folder: a real PKCS#11 module that keeps its keys in files.
  *
- * A process has one such folder at a time: the module reads SOFTHSM2_CONF when it is loaded. The tokens of several gateways are
- * several tokens in it; what another user of a token does at the same time needs a process of its own (`env`).
+ * A process has one such folder at a time, because the module reads SOFTHSM2_CONF when it is loaded. Several gateways
+ * use several tokens in it. A second concurrent user of a token needs a separate process (`env`).
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ export interface SoftToken {
   readonly soPin: string;
   /** Holds the PIN, for `hsm.pin.file`. */
   readonly pinFile: string;
-  /** What stands below `hsm:` in `sealgate.yaml`. */
+  /** The `hsm:` section of `sealgate.yaml`. */
   readonly settings: {
     readonly module: string;
     readonly token: string;
@@ -29,7 +29,7 @@ export interface SoftToken {
 export interface SoftHsm {
   readonly module: string;
   readonly folder: string;
-  /** For programs that shall see the same tokens. It is in `process.env`, too. */
+  /** For programs that must see the same tokens. Also set in `process.env`. */
   readonly env: { readonly SOFTHSM2_CONF: string };
   makeToken(label: string): SoftToken;
   remove(): void;
@@ -37,7 +37,7 @@ export interface SoftHsm {
 
 export function softHsm(): SoftHsm {
   if (!existsSync(SOFTHSM_MODULE)) throw new Error(`there is no ${SOFTHSM_MODULE}: apt-get install softhsm2`);
-  ensureAddon(); // Once for all tests: ten seconds.
+  ensureAddon(); // Done once for all tests, because it takes ten seconds.
   const folder = mkdtempSync(join(tmpdir(), 'softhsm-'));
   const tokens = join(folder, 'tokens');
   mkdirSync(tokens);

@@ -1,4 +1,4 @@
-/** A `keys` process in a folder of its own, over a ledger kept in memory, for the tests beside it. */
+/** A `keys` process in its own folder, on an in-memory ledger. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -108,9 +108,9 @@ export interface RunningKeys {
   readonly keys: KeysClient;
   readonly layout: Layout;
   readonly logged: string[];
-  /** `token`: another one from now on. `between`: while nothing runs. */
+  /** `token` replaces the current one. `between` runs while the process is down. */
   restart(token?: KeysToken | null, between?: () => void | Promise<void>): Promise<void>;
-  /** As far as the process sees it. */
+  /** Joins a cluster, as far as the process can tell. */
   joinCluster(): void;
   stop(): Promise<void>;
 }

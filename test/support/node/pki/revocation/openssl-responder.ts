@@ -1,4 +1,4 @@
-/** `openssl ocsp` as the responder of a stranger's CA. */
+/** `openssl ocsp` as the responder of an external CA. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ export const accessTo = (places: { readonly ocsp?: string; readonly issuer?: str
 export interface ResponderShape {
   readonly port: number;
   readonly ca: Made;
-  /** The CA itself, or one that it has certified for it. */
+  /** The CA itself, or a responder that it has certified. */
   readonly signer: Made;
   readonly good?: readonly X509Certificate[];
   readonly revoked?: readonly X509Certificate[];
@@ -33,7 +33,7 @@ export interface ResponderShape {
   readonly options?: readonly string[];
 }
 
-/** Serves until the function that it gives is called. */
+/** Serves until the returned function is called. */
 export async function opensslResponder(shape: ResponderShape): Promise<() => Promise<void>> {
   const { port, ca, signer, good = [], revoked = [], options = [] } = shape;
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-responder-'));
@@ -64,7 +64,7 @@ export async function opensslResponder(shape: ResponderShape): Promise<() => Pro
     said += piece.toString();
   });
   await until(
-    () => said.includes('waiting for OCSP client'), // A connection without a question would keep it busy.
+    () => said.includes('waiting for OCSP client'), // A connection without a request would block it.
     30_000,
     () => `openssl ocsp does not listen: ${said}`,
   );

@@ -1,4 +1,4 @@
-/** What the `validate` process answers, in this process and without a network. */
+/** The logic of the `validate` process, in this process and without a network. */
 
 import type { StatusPorts } from '#node/pki/revocation/certificate-status.ts';
 import { validation } from '#node/pki/revocation/certificate-status.ts';
@@ -14,7 +14,7 @@ const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 
 export const NO_FOLDER: CrlStore = { read: async () => null, write: async () => {} };
 
-/** `lists`: what is to be had, by address. */
+/** `lists`: what can be downloaded, by URL. */
 export function validationHere(
   nowMs: () => number,
   lists: ReadonlyMap<string, Uint8Array> = new Map(),
@@ -23,7 +23,7 @@ export function validationHere(
   return { ...validation(ports, issuerCache({ get: nobody }, nowMs)), revision: 1 };
 }
 
-/** Who may know of revocations, where these lists are to be had and nothing else. */
+/** The revocation sources, when only these CRLs are available. */
 export function statusPortsHere(lists: ReadonlyMap<string, Uint8Array>, nowMs: () => number): StatusPorts {
   const get = async ({ url }: { readonly url: string }): Promise<FetchResult> => {
     const bytes = lists.get(url);

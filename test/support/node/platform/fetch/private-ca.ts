@@ -1,4 +1,4 @@
-/** A company's CA by OpenSSL, and a certificate of it for 127.0.0.1 and `www.partner.test`. */
+/** A company CA made with OpenSSL, and a certificate from it for 127.0.0.1 and `www.partner.test`. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

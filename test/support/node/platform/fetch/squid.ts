@@ -1,6 +1,6 @@
 /**
- * A real Squid on the loopback, with Basic authentication and the rule of its default configuration that allows CONNECT only to
- * ports of TLS. Its resolver is a scripted one; listening on port 53 needs root.
+ * A real Squid on loopback, with Basic authentication and its default rule that allows CONNECT only to TLS ports. Its
+ * resolver is scripted, and listening on port 53 needs root.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -42,7 +42,7 @@ export async function squid(tlsPorts: readonly number[]): Promise<Squid> {
   await once(resolver.bind(53, resolverAddress), 'listening');
 
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-squid-'));
-  chmodSync(folder, 0o777); // Squid runs as a user of its own.
+  chmodSync(folder, 0o777); // Squid runs as its own user.
   const file = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text);
     chmodSync(join(folder, name), 0o666);
@@ -94,7 +94,7 @@ export async function squid(tlsPorts: readonly number[]): Promise<Squid> {
     log,
     logged: (line) => until(() => log().includes(line), 60_000, log),
     async stop() {
-      child.kill('SIGINT'); // Without the half minute of grace.
+      child.kill('SIGINT'); // Without the 30-second grace period.
       await ended;
       resolver.close();
       rmSync(folder, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** A ledger process inside the test's own, on a scratch data folder, and clients of it. */
+/** A ledger inside the test's process, on a scratch data folder, and clients for it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

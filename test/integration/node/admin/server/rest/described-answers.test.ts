@@ -1,4 +1,7 @@
-/** Answers of the ports in memory are as the OpenAPI document says. Those of a real gateway: test/system/gateway/smime-story.test.ts. */
+/**
+ * Responses from the in-memory services match the OpenAPI document. For a real gateway, see
+ * test/system/gateway/smime-story.test.ts.
+ */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
@@ -28,7 +31,7 @@ const pair = { sender: address, recipient: 'petra@partner.example' };
 const id = `smime/${'2b'.repeat(32)}`;
 const member = pairWithWitness.self;
 
-/** What a new gateway has none of, or would ask other servers for. */
+/** Calls for data that a new gateway lacks, or would fetch from other servers. */
 const CALLS: Readonly<Record<string, object>> = {
   'alarms.test': { name: 'chat' },
   'authorities.requestAuthority': { reason },
@@ -57,12 +60,12 @@ const CALLS: Readonly<Record<string, object>> = {
   'webmail.history': { address },
 };
 
-it('describes all that is read without an input', () => client.readAll(['setup.plan']));
+it('describes every query that needs no input', () => client.readAll(['setup.plan']));
 
 for (const [procedure, input] of Object.entries(CALLS))
-  it(`describes the answer of ${procedure}`, () => client.call(procedure, input));
+  it(`describes the response of ${procedure}`, () => client.call(procedure, input));
 
-it('would be told of a field that is missing or of another kind', async () => {
+it('detects a missing field or one of the wrong type', async () => {
   const { keyHome } = web.state;
   for (const wrong of [{ home: undefined }, { home: 'drawer' }, { gateways: [1] }]) {
     Object.assign(web.state, { keyHome: { ...keyHome, ...wrong } });

@@ -1,5 +1,6 @@
 /**
- * The API for machines over HTTP: two web servers on one real log, as two gateways of a cluster are.
+ * The REST API over HTTP: two web servers share one real log, like two gateways in a cluster.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -75,7 +76,7 @@ const count = async (kind: string): Promise<number> =>
 const person = (name: string) => ({ address: `${name}@example.org`, name });
 
 describe('a token', () => {
-  it('calls what its scope names; the log names it and its maker, and does not hold it', async () => {
+  it('can call what its scope allows, and the log names it and its creator without containing it', async () => {
     const { token, id } = await make(['people.enroll', 'people:read']);
     assert.equal((await call(token, 'people/enroll', person('alice'))).body, null);
     assert.equal((await call(token, 'people/list', undefined, { at: other })).body.rows[0].name, 'alice');
@@ -88,7 +89,7 @@ describe('a token', () => {
     assert.ok(!(await wholeLog()).includes(token.slice(4)));
   });
 
-  it('with the scope "all" becomes nobody else, and does nothing dangerous', async () => {
+  it('with the scope "all" cannot impersonate anyone or do anything dangerous', async () => {
     const { token } = await make(['all', 'operators.create', 'tokens.make']);
     const closed =
       'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
@@ -100,7 +101,7 @@ describe('a token', () => {
     assert.equal(page.status, 401);
   });
 
-  it('may do no more than its maker may now, and ends for good when the maker is disabled', async () => {
+  it("never exceeds its creator's current rights, and becomes permanently invalid when the creator is disabled", async () => {
     const operators = operatorsService(stage.parts);
     await stage.addOperator('mia', 'administrator');
     const { token } = await make(['all'], 'mia');
@@ -114,7 +115,7 @@ describe('a token', () => {
     }
   });
 
-  it('stays within its organisation, and within that of its maker', async () => {
+  it("is confined to its own organisation and its creator's", async () => {
     for (const name of ['town', 'port'])
       await organisationsService(stage.parts).add({ name }, stage.by('anna'));
     await stage.addOperator('tom', 'administrator');
@@ -133,7 +134,7 @@ describe('a token', () => {
     assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
   });
 
-  it('reads the metrics from elsewhere, if its scope says so', async () => {
+  it('can read the metrics remotely if its scope allows it', async () => {
     const statusWith = async (scope: string): Promise<number> => {
       const headers = {
         'x-forwarded-for': '192.0.2.7',
@@ -144,7 +145,7 @@ describe('a token', () => {
     assert.deepEqual([await statusWith('metrics'), await statusWith('people')], [200, 403]);
   });
 
-  it('asks for an approval that its maker cannot give, and another operator can', async () => {
+  it('requests an approval that another operator can give, but its creator cannot', async () => {
     const approvals = approvalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
@@ -174,7 +175,7 @@ describe('a token', () => {
 });
 
 describe('an error', () => {
-  it('is a problem that says what to do', async () => {
+  it('is a problem document with a remedy', async () => {
     const { token } = await make(['all']);
     const { body, headers } = await call(token, 'people/enroll', { address: 'nobody', name: '' });
     assert.match(headers.get('content-type') ?? '', /^application\/problem\+json/);
@@ -203,7 +204,7 @@ describe('an idempotency key', () => {
     ({ token } = await make(['all', 'devices.newPassword']));
   });
 
-  it('does a change once and gives its answer again, also on another gateway', async () => {
+  it('makes a change once and replays its response, even on another gateway', async () => {
     const base64 = Buffer.from('mail,name\ndora@example.org,Dora\n').toString('base64');
     const first = await call(token, 'people/enrollList', { base64, reason: 'list' }, { key: 'a' });
     const length = (await events()).length;
@@ -226,12 +227,12 @@ describe('an idempotency key', () => {
     );
   });
 
-  it('is not used up by a slip in the input', async () => {
+  it('is not consumed by invalid input', async () => {
     assert.equal(await endOf(token, 'people/enroll', {}, { key: 'b' }), '400 invalid-input');
     assert.equal(await endOf(token, 'people/enroll', person('fred'), { key: 'b' }), 'done');
   });
 
-  it('makes one password, and keeps it out of the log', async () => {
+  it('generates one password, and keeps it out of the log', async () => {
     assert.equal(
       await endOf(token, 'devices/add', {
         name: 'scanner',
@@ -251,7 +252,7 @@ describe('an idempotency key', () => {
     assert.equal(await count('DevicePasswordSet'), made);
   });
 
-  it('lets the second of two gateways wait', async () => {
+  it('makes the second of two gateways wait', async () => {
     const [inside, mayGoOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     around = {
       before() {
@@ -285,8 +286,8 @@ describe('an idempotency key', () => {
   });
 });
 
-describe('the end of a token', () => {
-  it('comes when it is revoked, and when its time is over', async () => {
+describe('the validity of a token', () => {
+  it('ends when it is revoked or expires', async () => {
     const [revoked, expiring] = [await make(['read']), await make(['read'])];
     await tokensService(stage.parts).revoke({ id: revoked.id }, stage.by('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);

@@ -20,16 +20,16 @@ const chosen = (capabilities: ReturnType<typeof plain> | null) => {
 };
 
 describe('the choice of algorithms (RFC 8551 §2.7)', () => {
-  it('towards strangers is what everybody reads', () => {
+  it('uses the most compatible algorithms for unknown recipients', () => {
     assert.deepEqual(chosen(null), ['aes-256-cbc', 'rsa-pkcs1']);
     assert.deepEqual(chosen([]), ['aes-256-cbc', 'rsa-pkcs1']);
   });
 
-  it('is never weaker for a list that has nothing strong', () => {
+  it('is never weakened by a list with no strong algorithm', () => {
     assert.deepEqual(chosen(plain(OID.rc2Cbc, OID.tripleDesCbc)), ['aes-256-cbc', 'rsa-pkcs1']);
   });
 
-  it('is better where better was announced', () => {
+  it('uses stronger algorithms if they were announced', () => {
     assert.deepEqual(chosen(plain(OID.aes256Gcm, OID.aes256Cbc)), ['aes-256-gcm', 'rsa-pkcs1']);
     assert.deepEqual(chosen(plain(OID.aes128Gcm)), ['aes-128-gcm', 'rsa-pkcs1']);
     assert.deepEqual(chosen(plain(OID.aes128Cbc, OID.rsaOaep)), ['aes-128-cbc', 'rsa-oaep-sha1']);
@@ -38,7 +38,7 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
     assert.deepEqual(chosen(list(algorithm(OID.rsaOaep, oaep))), ['aes-256-cbc', 'rsa-oaep-sha256']);
   });
 
-  it('is GCM only when all recipients of one message announced it', () => {
+  it('is GCM only if all recipients of the message announced it', () => {
     const both = chooseSending([
       { certificate: rsa, capabilities: plain(OID.aes256Gcm) },
       { certificate: rsa, capabilities: null },
@@ -46,11 +46,11 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
     assert.equal(both.algorithm, 'aes-256-cbc');
   });
 
-  it('reads our own list as a partner would', () => {
+  it('reads our own list as an external user would', () => {
     assert.deepEqual(chosen(readCapabilities(readBer(OUR_CAPABILITIES))), ['aes-256-gcm', 'rsa-oaep-sha1']);
   });
 
-  it('is post-quantum where all announced both ML-KEM and ML-DSA, as we do', () => {
+  it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
     const ours = readCapabilities(readBer(OUR_CAPABILITIES));
     assert.equal(readPostQuantum([ours]), true);
     assert.equal(readPostQuantum([ours, null]), false);
@@ -59,7 +59,7 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
     assert.equal(readPostQuantum([PROFILE_CAPABILITIES['post-quantum']]), true);
   });
 
-  it('signs by the key, with PSS when all announced it', () => {
+  it('signs according to the key, with PSS if all announced it', () => {
     assert.deepEqual(chooseScheme(rsa, [null]), { scheme: 'rsa-pkcs1', hash: 'sha256' });
     assert.deepEqual(chooseScheme(rsa, [plain(OID.rsaPss)]), {
       scheme: 'rsa-pss',

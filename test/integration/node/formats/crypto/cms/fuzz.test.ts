@@ -1,7 +1,7 @@
 /**
- * Mutated real messages into every reader of CMS: no error but documented ones, no hang, no flood of output.
+ * Feeds mutated real messages to every CMS parser: only documented errors, no hangs, and bounded output.
  *
- * Seeded; `SEALGATE_FUZZ_SECONDS` makes it longer, `SEALGATE_FUZZ_SEED` repeats a run.
+ * Seeded: `SEALGATE_FUZZ_SECONDS` extends a run, and `SEALGATE_FUZZ_SEED` repeats one.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -30,7 +30,7 @@ import { People, type PersonKind } from '../../../../../support/node/formats/cry
 
 const CASES = 250;
 const SEED = fuzzSeed(5652);
-/** Generous for a loaded machine; a message of 3 KB takes below a millisecond. */
+/** Generous, for a loaded machine; a 3 KB message takes less than a millisecond. */
 const CASE_MS_MAX = 3000;
 /** Inflating is bounded by the budget, everything else by its input. */
 const INFLATED_BYTES_MAX = 100_000;
@@ -138,8 +138,8 @@ async function feed(cms: Buffer, pieceBytes: number): Promise<void> {
   assert.ok(inflated <= INFLATED_BYTES_MAX);
 }
 
-describe('readers of CMS', () => {
-  it(`bear what is thrown at them, seed ${SEED}`, async () => {
+describe('CMS parsers', () => {
+  it(`survive mutated input, seed ${SEED}`, async () => {
     const messages = corpus();
     const random = randomOf(SEED);
     const pick = () => messages[random(messages.length)] as Buffer;
@@ -156,7 +156,7 @@ describe('readers of CMS', () => {
     }
   });
 
-  it('read the corpus itself in pieces of one octet', async () => {
+  it('parse the corpus itself one byte at a time', async () => {
     for (const cms of corpus()) await feed(cms, 1);
   });
 });

@@ -1,6 +1,4 @@
-/**
- * Child of large.test.ts: 50 MB signed, encrypted, decrypted and verified as streams; prints what memory grew by.
- */
+/** Child process of large.test.ts: signs, encrypts, decrypts and verifies 50 MB as streams, and prints the memory growth. */
 import { createHash, createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
@@ -24,7 +22,7 @@ const sizeBytes = Number(sizeText);
 const key = createPrivateKey(readFileSync(keyFile));
 const certificate = readCertificate(readFileSync(certificateFile));
 
-/** Made while it is read: nothing of it stays. */
+/** Generated as it is read, so none of it is retained. */
 const content: Content = {
   sizeBytes,
   *chunks() {
@@ -43,7 +41,7 @@ function* watched(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let count = 0;
   for (const piece of pieces) {
     if (count++ % 16 === 0) watch();
-    noteGarbage(PIECE_BYTES); // As reading and writing the sealed files does in the gateway.
+    noteGarbage(PIECE_BYTES); // As reading and writing sealed files does in the gateway.
     yield piece;
   }
 }

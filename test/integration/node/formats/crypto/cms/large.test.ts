@@ -1,6 +1,4 @@
-/**
- * 50 MB with flat memory, each way through CMS, measured in a child.
- */
+/** 50 MB through CMS in both directions with constant memory, measured in a child process. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
@@ -8,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const MB = 1024 * 1024;
-/** Whatever the size: 20 to 30 MB are usual. A mail that was kept whole in one step would show. */
+/** 20 to 30 MB is typical at any size. Buffering the whole message in any step would exceed this. */
 const GROWN_BYTES_MAX = 64 * MB;
 
 const people = new People();
@@ -25,11 +23,11 @@ function assertFlat(sizeBytes: number, cipher: string): void {
 }
 
 describe('a message of 50 MB', () => {
-  it('flows through signing, verifying, encrypting and decrypting; 100 MB take no more', () => {
+  it('is streamed through signing, verification, encryption and decryption, and 100 MB needs no more memory', () => {
     for (const sizeMb of [50, 100]) assertFlat(sizeMb * MB, 'aes-256-cbc');
   });
 
-  it('flows in GCM, too, where nothing is released before the tag is right', () => {
+  it('is also streamed with GCM, which releases nothing until the tag is verified', () => {
     assertFlat(50 * MB, 'aes-256-gcm');
   });
 });

@@ -1,6 +1,4 @@
-/**
- * Both directions with `openssl cms`: every algorithm of the table that it knows.
- */
+/** Interoperability with `openssl cms` in both directions, for every algorithm in our table that it supports. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -55,7 +53,7 @@ describe('signatures made here', () => {
 });
 
 describe('separate certificates for signature and encryption', () => {
-  it('are both sent, and the second is named for answers (RFC 8551 §2.5.3)', async () => {
+  it('are both sent, and the second is marked as preferred for replies (RFC 8551 §2.5.3)', async () => {
     const [signer, answers] = [people.person('p-256'), people.person('rsa-2048').certificate];
     const asked = {
       ...request(signer, { scheme: 'ecdsa', hash: 'sha256' }),
@@ -77,8 +75,8 @@ describe('separate certificates for signature and encryption', () => {
   });
 });
 
-describe('what openssl 3.0 has not in CMS', () => {
-  it('Ed25519: the signature over the attributes is right by openssl pkeyutl (RFC 8419)', async () => {
+describe('algorithms that openssl 3.0 lacks in CMS', () => {
+  it('Ed25519: openssl pkeyutl verifies the signature over the attributes (RFC 8419)', async () => {
     const person = people.person('ed25519');
     const asked = { ...request(person, { scheme: 'ed25519' }), otherCertificates: [people.caDer] };
     let signed: Uint8Array = new Uint8Array(0);
@@ -95,7 +93,7 @@ describe('what openssl 3.0 has not in CMS', () => {
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'Ed25519']);
   });
 
-  it('X25519: opens what was encrypted here (RFC 8418)', async () => {
+  it('X25519: decrypts what was encrypted here (RFC 8418)', async () => {
     const person = people.person('x25519');
     const { certificate } = person;
     const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
@@ -139,7 +137,7 @@ describe('signatures made by openssl', () => {
     });
   }
 
-  it('name the signer and when', () => {
+  it('report the signer and the signing time', () => {
     const person = people.person('rsa-2048');
     const cms = people.openssl(
       'cms -sign -binary -in mail -signer rsa-2048.pem -inkey rsa-2048.key -outform DER',
@@ -170,7 +168,7 @@ const ENVELOPES: [PersonKind, SendTransport, ContentAlgorithm][] = [
 describe('messages encrypted here', () => {
   for (const [kind, transport, algorithm] of ENVELOPES) {
     for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
-      it(`are opened by openssl: ${kind} ${transport} ${algorithm} ${namedBy}`, async () => {
+      it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${namedBy}`, async () => {
         const person = people.person(kind);
         const recipients = [{ certificate: person.certificate, transport, namedBy }];
         const content = envelop(contentOf(MAIL, 13), { recipients, algorithm });
@@ -188,7 +186,7 @@ describe('messages encrypted here', () => {
     }
   }
 
-  it('are opened by each of several recipients', async () => {
+  it('are decrypted by each of several recipients', async () => {
     const kinds: PersonKind[] = ['rsa-2048', 'p-256', 'rsa-3072'];
     const recipients = kinds.map((kind) => ({
       certificate: people.person(kind).certificate,
@@ -236,7 +234,7 @@ const OPENSSL_ENCRYPT: [PersonKind, string, string[], string[]][] = [
 
 describe('messages encrypted by openssl', () => {
   for (const [kind, options, algorithms, weak] of OPENSSL_ENCRYPT) {
-    it(`are opened here: ${kind} ${options}`, async () => {
+    it(`are decrypted here: ${kind} ${options}`, async () => {
       const person = people.person(kind);
       const command =
         options.includes('-keyopt') || options.includes('-keyid') ? `-recip ${kind}.pem` : `${kind}.pem`;
@@ -283,7 +281,7 @@ describe('messages encrypted by openssl', () => {
     ['-des', 'DES'],
     ['-rc4', 'RC4'],
   ] as const) {
-    it(`are opened by the switch for old ciphers only: ${cipher}`, async () => {
+    it(`are decrypted only if legacy ciphers are enabled: ${cipher}`, async () => {
       const person = people.person('rsa-2048');
       const legacy = ['-provider', 'legacy', '-provider', 'default'];
       const args = ['cms', '-encrypt', '-binary', '-in', 'mail', '-outform', 'DER', cipher, ...legacy];

@@ -1,6 +1,4 @@
-/**
- * Both directions with gpgsm and with NSS's cmsutil: RSA v1.5, AES-CBC, SHA-2; they have no OAEP, ECDH or GCM.
- */
+/** Interoperability with gpgsm and NSS's cmsutil in both directions: RSA v1.5, AES-CBC and SHA-2. They lack OAEP, ECDH and GCM. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -68,7 +66,7 @@ describe('gpgsm', () => {
   writeFileSync(`${home}/trustlist.txt`, `${fingerprint} S relax\n`);
   run('gpgsm', [...options, '--import', 'ca.pem'], { env });
   const loopback = ['--pinentry-mode', 'loopback', '--passphrase-fd', '0'];
-  // With some salts gpgsm 2.2 does not open a file that OpenSSL and NSS do: another one then.
+  // With some salts, gpgsm 2.2 cannot read a file that OpenSSL and NSS can, so retry with another.
   for (let tries = 1; ; tries += 1) {
     makePkcs12();
     try {
@@ -100,7 +98,7 @@ describe('gpgsm', () => {
   });
 
   for (const algorithm of CIPHERS) {
-    it(`opens what was encrypted here, and the other way round: ${algorithm}`, async () => {
+    it(`decrypts what was encrypted here, and vice versa: ${algorithm}`, async () => {
       writeFileSync(people.path('p7m'), enveloped(algorithm));
       withSecret('--output', 'out', '--decrypt', 'p7m');
       assert.deepEqual(readFileSync(people.path('out')), MAIL);
@@ -139,7 +137,7 @@ describe('NSS cmsutil', () => {
     assert.deepEqual(readFileSync(people.path('out')), MAIL);
   });
 
-  it('signs what is verified here, detached and opaque, and names its abilities', () => {
+  it('signs what is verified here, detached and opaque, and announces its capabilities', () => {
     for (const hash of ['SHA256', 'SHA512']) {
       cmsutil('-S', '-N', 'alice', '-H', hash, '-G', '-P', '-Y', 'alice', '-i', 'mail', '-o', 'p7m');
       const opaque = read(readFileSync(people.path('p7m')));
@@ -153,21 +151,21 @@ describe('NSS cmsutil', () => {
   });
 
   for (const algorithm of CIPHERS) {
-    it(`opens what was encrypted here: ${algorithm}`, () => {
+    it(`decrypts what was encrypted here: ${algorithm}`, () => {
       writeFileSync(people.path('p7m'), enveloped(algorithm));
       cmsutil('-D', '-i', 'p7m', '-o', 'out');
       assert.deepEqual(readFileSync(people.path('out')), MAIL);
     });
   }
 
-  it('sends certificates only, which are read here', () => {
+  it('sends certs-only messages that are read here', () => {
     run('cmsutil', ['-d', database, '-O', '-r', 'rsa-2048@example.org', '-o', 'p7c']);
     const report = read(readFileSync(people.path('p7c')));
     assert.deepEqual([report.complete, report.problem, report.embedded], [true, 'no-signer', false]);
     assert.ok(report.certificates.some((der) => Buffer.compare(der, alice.certificate.der) === 0));
   });
 
-  it('encrypts what is opened here', async () => {
+  it('encrypts what is decrypted here', async () => {
     cmsutil('-E', '-r', 'rsa-2048@example.org', '-i', 'mail', '-o', 'enc');
     const opened = await open(people, alice, readFileSync(people.path('enc')));
     assert.equal(opened.outcome, 'opened');

@@ -1,6 +1,6 @@
 /**
- * ML-KEM and ML-DSA in CMS (RFC 9936, 9882). Debian's OpenSSL knows neither: the numbers in RFC 9936 appendix C stand for
- * another program.
+ * ML-KEM and ML-DSA in CMS (RFC 9936, 9882). Debian's OpenSSL supports neither, so the test vectors of RFC 9936
+ * appendix C take the place of a second implementation.
  */
 import assert from 'node:assert/strict';
 import { encapsulate, generateKeyPairSync, type KeyObject, verify } from 'node:crypto';
@@ -55,7 +55,7 @@ async function opened(cms: Uint8Array, { certificate, key }: Made): Promise<Open
 
 describe('a message to an ML-KEM key', () => {
   for (const type of KEMS) {
-    it(`is opened with it: ${type}`, async () => {
+    it(`is decrypted with it: ${type}`, async () => {
       const person = kemPerson(type);
       for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
         const recipients = [{ certificate: person.certificate, transport: 'rsa-pkcs1', namedBy } as const];
@@ -68,14 +68,14 @@ describe('a message to an ML-KEM key', () => {
     });
   }
 
-  it('fails alike whatever is wrong with the key that is inside', async () => {
+  it('fails in the same way whatever is wrong with the wrapped key', async () => {
     const person = kemPerson('ml-kem-768');
     const recipients = [
       { certificate: person.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
     ];
     const cms = wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const whole = await opened(cms, person);
-    const at = cms.length - MAIL.length - 400; // Within the ciphertext of the KEM.
+    const at = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
     for (const place of [at, cms.length - MAIL.length - 70]) {
       const altered = Uint8Array.from(cms);
       altered[place] = (altered[place] as number) ^ 1;
@@ -86,7 +86,7 @@ describe('a message to an ML-KEM key', () => {
     assert.deepEqual(await opened(cms, another), { ...whole, outcome: 'failed', text: '' });
   });
 
-  it('has its content key under the numbers of RFC 9936 appendix C', () => {
+  it('wraps its content key as in the test vectors of RFC 9936 appendix C', () => {
     const hex = (text: string): Buffer => Buffer.from(text, 'hex');
     const info = sequence(
       integer(0),
@@ -105,7 +105,7 @@ describe('a message to an ML-KEM key', () => {
 });
 
 describe('the keys process', () => {
-  it('opens and signs with imported keys of both kinds', async () => {
+  it('decrypts and signs with imported keys of both kinds', async () => {
     const { keys, stop } = await runningKeys();
     try {
       const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
@@ -134,7 +134,7 @@ describe('the keys process', () => {
 
 describe('a signature by an ML-DSA key', () => {
   for (const set of [44, 65, 87] as const) {
-    it(`is right, and no longer so when a bit changes: ML-DSA-${set}`, async () => {
+    it(`verifies, and fails if a bit changes: ML-DSA-${set}`, async () => {
       const scheme = { scheme: 'ml-dsa', set } as const;
       const pair = () => generateKeyPairSync(`ml-dsa-${set}` as 'ml-dsa-44').privateKey;
       const authority = root({ key: pair(), scheme });

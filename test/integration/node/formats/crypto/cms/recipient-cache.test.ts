@@ -1,4 +1,7 @@
-/** A message for several of our people: each is told what they would be told alone, from the entries that concern them. */
+/**
+ * A message for several of our users: each gets the same result as if it were parsed for them alone, from their own
+ * recipient entries.
+ */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -31,9 +34,9 @@ const opened = (cms: Buffer, { decryption }: Person, seen: SeenRecipients): Prom
     seen,
   });
 
-describe('a message that was read for another recipient', () => {
+describe('a message that was already parsed for another recipient', () => {
   for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
-    it(`opens for those whom it names by ${namedBy}, each by one entry, and for nobody else`, async () => {
+    it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
       const [cms, seen]: [Buffer, SeenRecipients] = [enveloped(namedBy), {}];
       const told: unknown[] = [];
       for (const one of [...named, stranger])
@@ -41,7 +44,7 @@ describe('a message that was read for another recipient', () => {
       assert.deepEqual(told, [...named.map(({ name }) => [name, 1]), [null, 0]]);
     });
 
-  it('opens when the sender computed the key identifier from the public key', async () => {
+  it('is decrypted if the sender computed the key identifier from the public key', async () => {
     const [person] = named as [Person];
     const { spki, publicKey, extensions } = person.certificate;
     const keyBits = publicKey?.export({ type: 'pkcs1', format: 'der' }) ?? assert.fail();
@@ -56,18 +59,18 @@ describe('a message that was read for another recipient', () => {
       const at = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
       createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
       const seen: SeenRecipients = {};
-      // The second reading uses the list that the first one kept.
+      // The second pass uses the list that the first one cached.
       for (const _ of [1, 2]) outcomes.push((await opened(cms, person, seen)).outcome);
     }
     assert.deepEqual(outcomes, [...Array(6).fill('opened'), 'no-key', 'no-key']);
   });
 
-  it('fails as it would for each alone, where an entry is damaged', async () => {
+  it('fails as it would for each recipient alone if an entry is damaged', async () => {
     const whole = enveloped('issuer-and-serial');
     let differing = 0;
     for (const { certificate } of named) {
       const cms = Buffer.from(whole);
-      cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // No INTEGER.
+      cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // Not an INTEGER.
       const seen: SeenRecipients = {};
       const outcomes = new Set<string>();
       for (const one of [...named, stranger, ...named]) {

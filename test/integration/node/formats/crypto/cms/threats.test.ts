@@ -1,5 +1,6 @@
 /**
- * Hostile CMS: altered ciphertext, tricks with signers, bombs, failures that must look alike. And weak algorithms.
+ * Hostile CMS: altered ciphertext, signer tricks, decompression bombs, failures that must be indistinguishable, and
+ * weak algorithms.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -41,7 +42,7 @@ writeFileSync(people.path('mail'), MAIL);
 const alice = people.person('rsa-2048');
 const bob = people.person('p-256');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
-const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]); // More than waits in memory for its tag.
+const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]); // More than is buffered in memory until the tag is verified.
 
 function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, person: Person = alice): Buffer {
   const recipients = [
@@ -56,8 +57,8 @@ function flipped(bytes: Uint8Array, at: number): Buffer {
   return copy;
 }
 
-describe('ciphertext that was altered', () => {
-  it('in CBC mode may open, and never counts as authenticated', async () => {
+describe('altered ciphertext', () => {
+  it('may decrypt in CBC mode, but never counts as authenticated', async () => {
     const cms = enveloped('aes-256-cbc');
     const opened = await open(people, alice, flipped(cms, cms.length - 60));
     assert.equal(opened.outcome, 'opened');
@@ -85,7 +86,7 @@ describe('ciphertext that was altered', () => {
 describe('tricks with signers', () => {
   const sign = 'cms -sign -binary -in mail -outform DER -signer rsa-2048.pem -inkey rsa-2048.key';
 
-  it('several signers: each listed, none judged', () => {
+  it('several signers: all are listed, and none is verified', () => {
     const cms = people.openssl(`${sign} -signer p-256.pem -inkey p-256.key -nodetach`);
     const report = read(cms);
     assert.equal(report.problem, 'several-signers');
@@ -108,17 +109,17 @@ describe('tricks with signers', () => {
     assert.equal(read(cms, MAIL).problem, 'no-signer');
   });
 
-  it('embedded content beside detached, though both are right', async () => {
+  it('embedded and detached content together, even if both are correct', async () => {
     const cms = wholeOf(await signOpaque(contentOf(MAIL), request(alice, RSA)));
     assert.equal(read(cms).problem, null);
     assert.equal(read(cms, MAIL).problem, 'embedded-and-detached');
   });
 
-  it('a detached signature where the content should be inside', async () => {
+  it('a detached signature where embedded content is expected', async () => {
     assert.equal(read(await signDetached([MAIL], request(alice, RSA))).problem, 'malformed');
   });
 
-  it('a signer without certificate, unless it is known here', () => {
+  it('a signer without a certificate, unless it is known here', () => {
     const cms = people.openssl(`${sign} -nocerts`);
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
     const known = readSigned({ cms: [cms], detached: [MAIL], findCertificate: () => alice.certificate.der });
@@ -127,14 +128,14 @@ describe('tricks with signers', () => {
     assert.notEqual(other.problem, null);
   });
 
-  it('another certificate than the one that was signed for (RFC 5035)', async () => {
+  it('a certificate other than the one that the signature names (RFC 5035)', async () => {
     const asked = request(alice, RSA);
     const certificate = Object.create(alice.certificate, { sha256: { value: bob.certificate.sha256 } });
     const cms = await signDetached([MAIL], { ...asked, certificate });
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
   });
 
-  it('octets that were altered: content, attributes, signature value', async () => {
+  it('altered bytes in the content, attributes or signature value', async () => {
     const cms = await signDetached([MAIL], request(alice, RSA));
     assert.equal(read(cms, MAIL).problem, null);
     assert.equal(read(cms, flipped(MAIL, 5)).problem, 'bytes-altered');
@@ -142,7 +143,7 @@ describe('tricks with signers', () => {
     assert.equal(read(flipped(cms, cms.length - 1), MAIL).problem, 'bytes-altered');
     const digestAt = cms.lastIndexOf(encodeDer(oid(OID.messageDigest)));
     assert.equal(read(flipped(cms, digestAt + 20), MAIL).problem, 'bytes-altered');
-    // The last digit of the seconds: a time it stays, whatever the date is.
+    // The last digit of the seconds, so that it stays a valid time on any date.
     const secondsAt = cms.indexOf(encodeDer(oid(OID.signingTime))) + 26;
     assert.match(cms.toString('latin1', secondsAt - 11, secondsAt + 2), /^\d{12}Z$/);
     assert.equal(read(flipped(cms, secondsAt), MAIL).problem, 'bytes-altered');
@@ -159,32 +160,32 @@ describe('tricks with signers', () => {
   });
 });
 
-describe('algorithms that policy knows as old', () => {
+describe('legacy algorithms', () => {
   const sign = (kind: 'rsa-2048' | 'rsa-1024' | 'dsa', options: string) => {
     people.person(kind);
     const command = `cms -sign -binary -in mail -outform DER -signer ${kind}.pem -inkey ${kind}.key`;
     return read(people.openssl(`${command} ${options}`), MAIL);
   };
 
-  it('SHA-1 is right and never valid', () => {
+  it('SHA-1 verifies but is never valid', () => {
     const report = sign('rsa-2048', '-md sha1');
     assert.equal(report.problem, 'weak-algorithm');
     assert.deepEqual(report.signers[0]?.weak, ['SHA-1', 'RSA with SHA-1']);
   });
 
-  it('MD5 is refused', () => {
+  it('MD5 is rejected', () => {
     const report = sign('rsa-2048', '-md md5');
     assert.equal(report.problem, 'forbidden-algorithm');
     assert.ok(report.signers[0]?.weak.includes('MD5'));
   });
 
-  it('RSA of 1,024 bits and DSA of 1,024 bits are named', () => {
+  it('1,024-bit RSA and DSA are reported', () => {
     assert.deepEqual(sign('rsa-1024', '-md sha256').signers[0]?.weak, ['RSA-1024']);
     assert.deepEqual(sign('dsa', '-md sha256').signers[0]?.weak, ['DSA-1024']);
     assert.equal(sign('dsa', '-md sha1').problem, 'weak-algorithm');
   });
 
-  it('RSA below 1,024 bits is refused, above 4,096 not tried', () => {
+  it('RSA below 1,024 bits is rejected, and above 4,096 bits is not attempted', () => {
     const made = (bits: number) => {
       people.openssl(
         `req -x509 -newkey rsa:${bits} -nodes -keyout odd.key -out odd.pem -subj /CN=odd -days 3`,
@@ -252,7 +253,7 @@ describe('CompressedData', () => {
     assert.deepEqual(report.content, MAIL);
   });
 
-  it('stops at the budget, whatever a bomb promises', async () => {
+  it('stops at the budget, whatever size a bomb declares', async () => {
     const bomb = compressed(deflateSync(Buffer.alloc(200 * 1024 * 1024)));
     const report = await unpack(bomb, 1_000_000);
     assert.deepEqual([report.outcome, report.reason], ['failed', 'too-large']);
@@ -260,7 +261,7 @@ describe('CompressedData', () => {
     assert.ok(report.contentBytes < 1_100_000);
   });
 
-  it('is refused when it is broken, cut off, or of another algorithm', async () => {
+  it('is rejected if it is corrupt, truncated, or uses another algorithm', async () => {
     const packed = deflateSync(MAIL);
     for (const [cms, reason] of [
       [compressed(flipped(packed, 20)), 'malformed'],
@@ -275,7 +276,7 @@ describe('CompressedData', () => {
   });
 });
 
-describe('what fails after a key is in use fails alike', () => {
+describe('failures after a key is used are indistinguishable', () => {
   const failing = (cms: Buffer): [string, Buffer][] => {
     const keyAt = cms.indexOf(encodeDer(oid(OID.rsaEncryption))) + 30;
     return [
@@ -286,14 +287,14 @@ describe('what fails after a key is in use fails alike', () => {
     ];
   };
 
-  it('AuthEnvelopedData: one outcome, no reason, no octet', async () => {
+  it('AuthEnvelopedData: one outcome, no reason, no output', async () => {
     const reports = [];
     for (const [, cms] of failing(enveloped('aes-256-gcm'))) reports.push(await open(people, alice, cms));
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
   });
 
-  it('EnvelopedData: one outcome, no reason; a random key opens to noise at most', async () => {
+  it('EnvelopedData: one outcome, no reason, and a random key yields noise at most', async () => {
     for (const [name, cms] of failing(enveloped('aes-128-cbc'))) {
       const report = await open(people, alice, cms);
       assert.equal(report.reason, null, name);
@@ -314,7 +315,7 @@ describe('what fails after a key is in use fails alike', () => {
     assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
   });
 
-  it('a keys process that is away is no failed decryption', async () => {
+  it('an unavailable keys process does not count as a failed decryption', async () => {
     const away = Object.assign(new Error('away'), { code: 'unavailable' });
     const cms = enveloped('aes-256-cbc');
     const port = { ...people.port, unwrapRsa: () => Promise.reject(away) };
@@ -322,13 +323,13 @@ describe('what fails after a key is in use fails alike', () => {
   });
 });
 
-describe('messages that are not for us, or not for anybody', () => {
-  it('say so without asking for a key', async () => {
+describe('messages that are not addressed to us, or to anyone', () => {
+  it('are reported as such without using a key', async () => {
     const report = await open(people, bob, enveloped('aes-256-cbc'));
     assert.deepEqual([report.outcome, report.keyId, report.algorithms], ['no-key', null, ['AES-256-CBC']]);
   });
 
-  it('are refused when they are no CMS, or cut off before the content', async () => {
+  it('are rejected if they are not CMS, or are truncated before the content', async () => {
     const cms = enveloped('aes-256-cbc');
     for (const broken of [MAIL, Buffer.alloc(0), cms.subarray(0, 100), Buffer.alloc(1000, 0x30)]) {
       const report = await open(people, alice, broken);
@@ -338,7 +339,7 @@ describe('messages that are not for us, or not for anybody', () => {
     }
   });
 
-  it('a certificate that cannot encrypt is refused when sending', () => {
+  it('a certificate that cannot encrypt is rejected when sending', () => {
     assert.throws(() => enveloped('aes-256-cbc', MAIL, people.person('ed25519')), RecipientKeyError);
   });
 });

@@ -10,7 +10,7 @@ import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
 const CHUNK = 256 * 1024;
 
-describe('SEIPDv2 with the library as the other side', () => {
+describe('SEIPDv2 interoperability with the library', () => {
   let ours: OurSide;
   let own: OurKey;
   let privateKey: PrivateKey;
@@ -28,7 +28,7 @@ describe('SEIPDv2 with the library as the other side', () => {
 
   for (const [name, preferredAEADAlgorithm] of Object.entries(MODES)) {
     for (const size of [0, 1, 70_000]) {
-      it(`reads its ${name}, ${size} octets, in small chunks too`, async () => {
+      it(`reads its ${name}, ${size} bytes, also in small chunks`, async () => {
         for (const aeadChunkSizeByte of [6, 12]) {
           const content = new Uint8Array(randomBytes(size));
           const message = await encrypt({
@@ -47,7 +47,7 @@ describe('SEIPDv2 with the library as the other side', () => {
     }
   }
 
-  it('is read by it, over the ends of chunks', async () => {
+  it('is read by it, across chunk boundaries', async () => {
     for (const size of [0, 1, CHUNK - 20, CHUNK, 2 * CHUNK + 1]) {
       const content = randomBytes(size);
       const request = {
@@ -75,11 +75,11 @@ describe('SEIPDv2 data', () => {
   const head = 36;
   const sealedChunk = CHUNK + 16;
 
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     assert.ok(decryptAead(sealed, key).equals(plain));
   });
 
-  it('cut off, reordered, extended or changed anywhere is not released at all', () => {
+  it('is not released at all if it is truncated, reordered, extended or modified', () => {
     const chunk = (index: number): Buffer =>
       sealed.subarray(head + index * sealedChunk, head + (index + 1) * sealedChunk);
     const tail = sealed.subarray(head + 3 * sealedChunk);

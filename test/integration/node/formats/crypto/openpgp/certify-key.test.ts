@@ -1,4 +1,4 @@
-/** Certifications of ours, as GnuPG checks them. */
+/** Our key certifications, checked by GnuPG. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type Certification, certifiedKey } from '#node/formats/crypto/openpgp/certify-key.ts';
@@ -24,7 +24,7 @@ after(async () => {
 const certified = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
   certifiedKey(publicKey, ours.signer(company), word, Date.now());
 
-/** Lines of `--check-sigs` about signatures of others on user ids: the kind, whether it is right, the class. */
+/** The `--check-sigs` lines for third-party signatures on user IDs: type, validity and class. */
 function seen(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
   gpg.run(['--delete-keys', address]);
   gpg.mustRun([...options, '--import'], publicKey);
@@ -38,14 +38,14 @@ function seen(publicKey: Uint8Array, address: string, options: readonly string[]
     .map(([kind, right, , , , , , , , , type]) => `${kind} ${right} ${type}`);
 }
 
-describe('a key that one of ours certifies', () => {
+describe('a key that we certify', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
     it(`is certified for GnuPG: ${algorithm}`, async () => {
       const alice = await ours.make(algorithm);
       assert.deepEqual(seen(await certified(alice.publicKey, 'public'), 'alice@example.org'), ['sig ! 10x']);
     });
 
-  it('keeps a local word to itself, and takes any word back', async () => {
+  it('does not export a local certification, and any certification can be revoked', async () => {
     const { publicKey } = await ours.make('curve25519', 'bob@example.org');
     const local = await certified(publicKey, 'local');
     const keepLocal = ['--import-options', 'import-local-sigs'];
@@ -56,7 +56,7 @@ describe('a key that one of ours certifies', () => {
     assert.deepEqual(seen(await certified(open, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
   });
 
-  it('is certified for the user ids that are its own and valid', async () => {
+  it('is certified only for its own valid user IDs', async () => {
     gpg.makeKey('carol@example.org', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);
     gpg.mustRun(['--quick-add-uid', 'carol@example.org', 'Carol <old@example.org>']);
     gpg.mustRun(['--quick-revoke-uid', 'carol@example.org', 'Carol <old@example.org>']);
@@ -73,7 +73,7 @@ describe('a key that one of ours certifies', () => {
     ]);
   });
 
-  it('is not certified by a key that has ended', async () => {
+  it('is not certified by an expired key', async () => {
     const { publicKey } = await ours.make('curve25519');
     const nextWeek = Date.now() + 7 * 86_400_000;
     const late = certifiedKey(publicKey, ours.signer(company), 'public', nextWeek);

@@ -1,4 +1,4 @@
-/** Mutated OpenPGP keys, messages and armour into their readers: documented ends only, nothing thrown. */
+/** Feeds mutated OpenPGP keys, messages and armour to their parsers: only documented outcomes, and no exceptions. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
@@ -25,14 +25,14 @@ const tokens = [
   ),
 ];
 
-describe('readers of OpenPGP', () => {
+describe('OpenPGP parsers', () => {
   let ours: OurSide;
   before(async () => {
     ours = await OurSide.start();
   });
   after(() => ours.gateway.stop());
 
-  it(`bear what is thrown at them, seed ${SEED}`, async () => {
+  it(`survive mutated input, seed ${SEED}`, async () => {
     const own = await ours.make('curve25519');
     const atMs = Date.now();
     const recipients = [{ publicKey: own.publicKey, hidden: false }];
@@ -54,7 +54,7 @@ describe('readers of OpenPGP', () => {
       }
       await importPublicKeys(input, { atMs, selfSignaturesOnly: true });
       const opened = await openOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message: input });
-      // A packet in clear, as two mutations can make one, holds no plaintext of ours.
+      // Two mutations can produce an unencrypted packet, which contains none of our plaintext.
       if (opened.kind === 'opened' && opened.layers.some((layer) => layer.kind === 'encrypted'))
         assert.deepEqual(Buffer.from(opened.content), MAIL, 'altered plaintext was released');
       const findSigners = async () => [trusted(own.publicKey)];

@@ -16,7 +16,7 @@ import {
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nGr\u00fc\u00dfe from the gateway\r\n');
 
-/** Keys of the partner that GnuPG 2.2 makes, by what its parameter file says. */
+/** External keys that GnuPG 2.2 generates, as lines of its parameter file. */
 const KEYS: Record<string, string[]> = {
   'RSA-3072': ['Key-Type: RSA', 'Key-Length: 3072', 'Subkey-Type: RSA', 'Subkey-Length: 3072'],
   Ed25519: ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'],
@@ -55,7 +55,7 @@ describe('OpenPGP with GnuPG 2', () => {
 
   for (const [name, parameters] of Object.entries(KEYS)) {
     const address = `${name.toLowerCase().replaceAll(' ', '-')}@example.net`;
-    describe(`a partner with ${name}`, () => {
+    describe(`an external user with ${name}`, () => {
       let partner: Uint8Array;
       before(async () => {
         const file = gpg.makeKey(address, parameters);
@@ -84,7 +84,7 @@ describe('OpenPGP with GnuPG 2', () => {
         assert.match(stderr, /DECRYPTION_OKAY/);
       });
 
-      it('is read, signed and encrypted', async () => {
+      it('sends signed and encrypted messages that we can read', async () => {
         const key = own['RSA-3072'] as OurKey;
         const message = gpg.mustRun(
           ['--local-user', address, '--recipient', key.fingerprint, '--armor', '--sign', '--encrypt'],
@@ -108,7 +108,7 @@ describe('OpenPGP with GnuPG 2', () => {
         assert.deepEqual(signed.signer?.addresses, [address]);
       });
 
-      it('makes detached signatures that hold, until an octet changes', async () => {
+      it('makes detached signatures that verify until a byte changes', async () => {
         const signature = gpg.mustRun(['--local-user', address, '--armor', '--detach-sign'], MAIL);
         const request = { signature, findSigners: knowing(trusted(partner)), atMs: Date.now(), whole: true };
         assert.equal((await verifyDetached({ ...request, content: MAIL })).outcome, 'valid');
@@ -119,7 +119,7 @@ describe('OpenPGP with GnuPG 2', () => {
         assert.equal(report.signer, null);
       });
 
-      it('can be imported as a key of ours, which then signs and opens', async () => {
+      it('has a key that can be imported as our own, and then signs and decrypts', async () => {
         const secret = gpg.mustRun(['--export-secret-keys', address]);
         const key = await ours.import(secret);
         const { signature } = await signDetached(MAIL, ours.signer(key), Date.now());
@@ -133,7 +133,7 @@ describe('OpenPGP with GnuPG 2', () => {
   }
 
   for (const name of ['Ed25519', 'RSA-3072']) {
-    it(`our ${name} signatures hold there: detached, cleartext, large`, async () => {
+    it(`our ${name} signatures verify there: detached, cleartext, large`, async () => {
       const signer = ours.signer(own[name] as OurKey);
       for (const content of [MAIL, randomBytes(1_000_000)]) {
         const { signature, micalg } = await signDetached(content, signer, Date.now());
@@ -146,7 +146,7 @@ describe('OpenPGP with GnuPG 2', () => {
     });
   }
 
-  it('hides Bcc recipients: no key id of theirs in the message', async () => {
+  it('hides Bcc recipients: their key IDs are not in the message', async () => {
     const [alice, bob, carol] = ['alice', 'bob', 'carol'].map((name) =>
       gpg.makeKey(`${name}.bcc@example.net`, KEYS['ECDSA P-256'] as string[]),
     );
@@ -173,14 +173,14 @@ describe('OpenPGP with GnuPG 2', () => {
     }
   });
 
-  it('opens what was encrypted to an anonymous recipient', async () => {
+  it('decrypts what was encrypted to an anonymous recipient', async () => {
     for (const key of Object.values(own)) {
       const message = gpg.mustRun(['--hidden-recipient', key.fingerprint, '--encrypt'], MAIL);
       assert.equal((await openOpenPgp({ ...ours.opening(key), message })).kind, 'opened');
     }
   });
 
-  it('opens nothing with the key of another', async () => {
+  it("decrypts nothing with another user's key", async () => {
     const message = gpg.mustRun(['--recipient', (own.Ed25519 as OurKey).fingerprint, '--encrypt'], MAIL);
     const opening = await openOpenPgp({ ...ours.opening(own['RSA-3072'] as OurKey), message });
     assert.equal(opening.kind, 'not-opened');

@@ -52,7 +52,7 @@ describe('a hostile OpenPGP message', () => {
   });
   after(() => ours.gateway.stop());
 
-  /** A message to our key whose encrypted packet holds these octets. */
+  /** A message to our key whose encrypted packet contains these bytes. */
   async function sealed(inside: Uint8Array, kind: 'seipd' | 'unprotected' = 'seipd'): Promise<Buffer> {
     const protectedOne = kind === 'seipd';
     const made = protectedOne
@@ -83,7 +83,7 @@ describe('a hostile OpenPGP message', () => {
     assert.ok(layer.kind === 'encrypted' && layer.outcome === 'failed' && !layer.authenticated);
   });
 
-  it('with one octet changed anywhere in its data is never released', async () => {
+  it('with one byte changed anywhere in its data is never released', async () => {
     const good = await sealed(literalPacket(MAIL));
     assert.equal((await open(good)).kind, 'opened');
     for (const back of [1, 10, 21, 22, 23, 40, 60, 100]) {
@@ -109,7 +109,7 @@ describe('a hostile OpenPGP message', () => {
     assert.deepEqual(refused(await open(bad)), refused(await open(damaged)));
   });
 
-  it('cannot unpack more than the budget of the whole mail', async () => {
+  it('cannot decompress to more than the budget for the whole message', async () => {
     const bomb = packet(
       TAG.compressed,
       Buffer.from([enums.compression.zip]),
@@ -142,7 +142,7 @@ describe('a hostile OpenPGP message', () => {
     refused(await open(Buffer.concat([good, good])));
   });
 
-  it('of any octets neither throws nor opens (fuzz)', async () => {
+  it('of arbitrary bytes neither throws nor decrypts (fuzz)', async () => {
     const good = await sealed(literalPacket(MAIL));
     const changes = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
     await fc.assert(
@@ -150,7 +150,7 @@ describe('a hostile OpenPGP message', () => {
         const bad = Buffer.from(good);
         for (const [at, value] of list) bad[at] = value;
         const opening = await open(bad);
-        // What is not authenticated (headers of packets, key ids) may be changed without harm to the content.
+        // Unauthenticated parts (packet headers, key IDs) may change without affecting the content.
         if (opening.kind === 'opened') assert.deepEqual(Buffer.from(opening.content), MAIL);
       }),
       { numRuns: 300, seed: 9580 },
@@ -163,7 +163,7 @@ describe('a hostile OpenPGP message', () => {
     );
   });
 
-  it('too large for memory is refused, not tried', async () => {
+  it('that is too large for memory is rejected without an attempt', async () => {
     const request = {
       recipients: [{ publicKey: own.publicKey, hidden: false }],
       signer: null,
@@ -195,7 +195,7 @@ describe('a hostile OpenPGP signature', () => {
   const binarySignature = async (content = MAIL): Promise<Buffer> =>
     readArmour(await signature(content))[0]?.binary as Buffer;
 
-  it('beside a second one is not verified, whichever is right', async () => {
+  it('is not verified if there is a second one, whichever is correct', async () => {
     const message = await createMessage({ binary: new Uint8Array(MAIL) });
     const eve = await sign({ message, signingKeys: other, detached: true, format: 'binary' });
     const keys = [trusted(own.publicKey), trusted(other.toPublic().write())];
@@ -214,7 +214,7 @@ describe('a hostile OpenPGP signature', () => {
     }
   });
 
-  it('of a key that is unknown, untrusted, or another one with the same claim is told so', async () => {
+  it('by a key that is unknown, untrusted or impersonated is reported as such', async () => {
     const made = await signature();
     const unknown = await verifyDetached({ ...request, signature: made, findSigners: knowing() });
     assert.equal(unknown.problem, 'signer-key-unknown');
@@ -227,7 +227,7 @@ describe('a hostile OpenPGP signature', () => {
     assert.equal(wrong.problem, 'signer-key-unknown');
   });
 
-  it('that is nothing, no signature, or a flood is malformed', async () => {
+  it('that is empty, not a signature, or a flood of signatures is malformed', async () => {
     const findSigners = knowing(trusted(own.publicKey));
     const bad = [Buffer.alloc(0), randomBytes(100), literalPacket(MAIL), Buffer.alloc(1_000_000, 0x88)];
     for (const made of bad) {
@@ -237,7 +237,7 @@ describe('a hostile OpenPGP signature', () => {
     }
   });
 
-  it('of a revoked or expired key is not valid', async () => {
+  it('by a revoked or expired key is not valid', async () => {
     const { privateKey, revocationCertificate } = await generateKey({
       userIDs: [{ email: 'bob@example.net' }],
       keyExpirationTime: 3600,

@@ -37,13 +37,13 @@ describe('inline PGP', () => {
 
   const open = (text: Uint8Array) => openInline({ ...ours.opening(own, [trusted(partner)]), text });
 
-  it('is not seen where there is none', async () => {
+  it('is not detected where there is none', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {
       assert.equal(await open(Buffer.from(text)), null);
     }
   });
 
-  it('encrypted and signed as a whole is opened as a whole', async () => {
+  it('that is encrypted and signed as a whole is decrypted as a whole', async () => {
     const body = gpg.mustRun(['-r', own.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
     const opening = await open(Buffer.concat([Buffer.from('\r\n'), body, Buffer.from('\r\n \r\n')]));
     assert.equal(opening?.whole, true);
@@ -55,7 +55,7 @@ describe('inline PGP', () => {
     );
   });
 
-  it('among other text stays apart from it', async () => {
+  it('is kept separate from surrounding text', async () => {
     const block = gpg.mustRun(['-r', own.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
     const opening = await open(
       Buffer.concat([Buffer.from('before\r\n'), block, Buffer.from('after\r\n'), block]),
@@ -71,7 +71,7 @@ describe('inline PGP', () => {
     }
   });
 
-  it('in clear with a signature holds, with dashes, blanks and both line ends', async () => {
+  it('with a cleartext signature verifies, with dashes, spaces and both kinds of line ending', async () => {
     const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
     for (const body of [clear, Buffer.from(clear.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1')]) {
       const opening = await open(body);
@@ -87,7 +87,7 @@ describe('inline PGP', () => {
     }
   });
 
-  it('in clear, changed or with other headers, is not verified', async () => {
+  it('with a cleartext signature does not verify if it is modified or has other headers', async () => {
     const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
     const changed = clear.replace('Hello', 'Hallo');
     const hidden = clear.replace(/\n\n/, '\nComment: hidden text\n\n');
@@ -100,7 +100,7 @@ describe('inline PGP', () => {
     }
   });
 
-  it('of ours is read back', async () => {
+  it('that we produce can be read back', async () => {
     const body = await signCleartext('Gr\u00fc\u00dfe\n- x\n\ntrailing   \n', ours.signer(own), Date.now());
     const opening = await openInline({ ...ours.opening(null, [trusted(own.publicKey)]), text: body });
     const [piece] = opening?.pieces ?? [];
@@ -110,7 +110,7 @@ describe('inline PGP', () => {
     assert.equal(Buffer.from(piece.content).toString(), 'Gr\u00fc\u00dfe\r\n- x\r\n\r\ntrailing\r\n');
   });
 
-  it('for another stays as it is', async () => {
+  it('for another recipient is left unchanged', async () => {
     const body = gpg.mustRun(['-r', 'bob@example.net', '--armor', '--encrypt'], TEXT);
     const opening = await open(body);
     assert.deepEqual(
@@ -119,7 +119,7 @@ describe('inline PGP', () => {
     );
   });
 
-  it('with long runs of blanks takes no longer than any other text', async () => {
+  it('with long runs of spaces takes no longer than any other text', async () => {
     const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
     const started = cpuMs();
     for (const blanks of [' '.repeat(1_000_000), '\t '.repeat(500_000)]) {

@@ -86,7 +86,7 @@ describe('OpenPGP with GnuPG 1', () => {
     }
   }
 
-  it('is named where it cannot be read: IDEA', async () => {
+  it('reports a cipher that cannot be read: IDEA', async () => {
     const message = gpg1.mustRun(['-r', own.fingerprint, '--cipher-algo', 'IDEA', '--force-mdc', '-e'], MAIL);
     const opening = await openOpenPgp({ ...ours.opening(own), message });
     const [layer] = opening.layers;
@@ -119,7 +119,7 @@ describe('OpenPGP with GnuPG 1', () => {
     });
   }
 
-  it('signatures of version 3 are told as unsupported', async () => {
+  it('version 3 signatures are reported as unsupported', async () => {
     const args = ['-u', 'rsa@example.net', '--force-v3-sigs', '--digest-algo', 'SHA256', '--detach-sign'];
     const signature = gpg1.mustRun(args, MAIL);
     const findSigners = knowing(trusted(partner));
@@ -133,7 +133,7 @@ describe('OpenPGP with GnuPG 1', () => {
     assert.equal(report.problem, 'unsupported');
   });
 
-  it('DSA is verified and ElGamal opened, both named as weak; neither is used to send', async () => {
+  it('DSA is verified and ElGamal decrypted, both are reported as weak, and neither is used to send', async () => {
     const dsa = gpg1.makeKey('dsa@example.net', [
       'Key-Type: DSA',
       'Key-Length: 2048',
@@ -166,7 +166,7 @@ describe('OpenPGP with GnuPG 1', () => {
   });
 });
 
-it('an Ed25519 signature over SHA-1 is told as that, not as an altered mail', async () => {
+it('an Ed25519 signature over SHA-1 is reported as such, not as an altered message', async () => {
   const gpg = new Gnupg('gpg');
   try {
     const key = gpg.makeKey('carol@example.net', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);

@@ -1,5 +1,6 @@
 /**
- * Copies of a partner's key, made and changed by GnuPG, and by somebody else.
+ * Copies of an external user's key, created and changed by GnuPG or by an attacker.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -39,7 +40,7 @@ describe('a newer copy of a known key', () => {
     assert.equal(await added(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])), null);
   });
 
-  it('prolongs it, and an old copy does not take that back', async () => {
+  it('extends its expiry, and an old copy does not undo that', async () => {
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y']);
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y', '*']);
     const newer = exported();
@@ -49,13 +50,13 @@ describe('a newer copy of a known key', () => {
     assert.equal(await added(first, newer), null);
   });
 
-  it('brings a subkey', async () => {
+  it('adds a subkey', async () => {
     gpg.mustRun(['--quick-add-key', fingerprint, 'cv25519', 'encr']);
     const key = await added(exported());
     assert.equal(key?.keyIds.length, 3);
   });
 
-  it('does not bind it to a further address', async () => {
+  it('does not bind it to an additional address', async () => {
     gpg.mustRun(['--quick-add-uid', fingerprint, 'Bob <director@partner.example>']);
     assert.deepEqual((await added(exported()))?.addresses, [bob]);
   });
@@ -70,7 +71,7 @@ describe('a newer copy of a known key', () => {
   });
 });
 
-describe('a copy that somebody else has changed', () => {
+describe('a copy that someone else has modified', () => {
   let eve: Buffer;
   before(() => {
     eve = gpg.makeKey('eve@evil.example', ED25519);

@@ -6,14 +6,14 @@ import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { unpadSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
-describe('an OpenPGP key of ours', () => {
+describe('our own OpenPGP key', () => {
   let ours: OurSide;
   before(async () => {
     ours = await OurSide.start();
   });
   after(() => ours.gateway.stop());
 
-  it('is imported under its passphrase, and refused under another', async () => {
+  it('is imported with its passphrase, and rejected with another', async () => {
     const { privateKey } = await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' });
     const locked = await encryptKey({ privateKey, passphrase: 'correct horse' });
     const key = await ours.import(locked.write(), 'correct horse');
@@ -28,7 +28,7 @@ describe('an OpenPGP key of ours', () => {
     await assert.rejects(ours.import(locked.write(), ''), { code: 'wrong-password' });
   });
 
-  it('is refused when it is none, public only, or its halves do not belong together', async () => {
+  it('is rejected if it is not a key, is public only, or has mismatched public and private parts', async () => {
     const make = async () =>
       (await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' })).privateKey;
     const [one, two] = [await make(), await make()];
@@ -43,7 +43,7 @@ describe('an OpenPGP key of ours', () => {
     await assert.rejects(ours.import(mixed.write()), { code: 'malformed' });
   });
 
-  it('is signed with only by the fingerprint of one of its packets, and never with SHA-1', async () => {
+  it('signs only if selected by the fingerprint of one of its packets, and never with SHA-1', async () => {
     const key = await ours.make('curve25519');
     const request = { keyId: key.keyId, input: randomBytes(10), prehashed: false, hash: 'sha256' } as const;
     await assert.rejects(ours.gateway.keys.openPgpSign({ ...request, fingerprint: 'ab'.repeat(20) }), {
@@ -59,7 +59,7 @@ describe('an OpenPGP key of ours', () => {
     );
   });
 
-  it('opens nothing that is not for it', async () => {
+  it('decrypts nothing that is not addressed to it', async () => {
     const key = await ours.make('curve25519');
     for (const pkesk of [Buffer.alloc(0), randomBytes(100), Buffer.from('c10102', 'hex')]) {
       assert.equal(await ours.gateway.keys.openPgpSessionKey({ keyId: key.keyId, pkesk }), null);
@@ -88,7 +88,7 @@ describe('the session key in an RSA block', () => {
     Buffer.concat([Buffer.from([0, 2]), padding, Buffer.from([0]), ...rest]);
   const filled = (length: number): Buffer => Buffer.alloc(length, 0xff);
 
-  it('is found behind its padding', () => {
+  it('is found after its padding', () => {
     assert.deepEqual(unpadSessionKey(block(filled(218), Buffer.from([9]), key, checksum), false), {
       cipher: 9,
       key,

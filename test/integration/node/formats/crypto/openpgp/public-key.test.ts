@@ -65,7 +65,7 @@ describe('public OpenPGP keys', () => {
     assert.match(imported.stderr, /Total number processed: 2/);
   });
 
-  it('tell what they are and what they can do', async () => {
+  it('report their properties and capabilities', async () => {
     const key = await made({ type: 'rsa', rsaBits: 2048, keyExpirationTime: 3600 });
     const description = await describeKey(publicOf(key), now.atMs);
     assert.equal(description.fingerprint, key.getFingerprint());
@@ -81,7 +81,7 @@ describe('public OpenPGP keys', () => {
     assert.deepEqual(later.usages, []);
   });
 
-  it('revoked, expired or for signing only are never encrypted to', async () => {
+  it('are never used for encryption if revoked, expired or signing-only', async () => {
     const { privateKey, revocationCertificate } = await generateKey({
       userIDs: [{ email: 'alice@example.net' }],
       format: 'object',
@@ -103,7 +103,7 @@ describe('public OpenPGP keys', () => {
     }
   });
 
-  it('bind no address by a user id that they did not sign', async () => {
+  it('bind no address through a user ID that they did not sign', async () => {
     const key = publicOf(await made());
     const places = [...packetsOf(key)];
     const userId = places.find(({ tag }) => tag === TAG.userId);
@@ -122,7 +122,7 @@ describe('public OpenPGP keys', () => {
     }
   });
 
-  it('that are flooded are refused; from key servers only their own signatures are kept', async () => {
+  it('are rejected if flooded, and keep only their self-signatures if they come from a key server', async () => {
     const key = publicOf(await made());
     const stranger = publicOf(await made());
     const foreign = [...packetsOf(stranger)].find(({ tag }) => tag === TAG.signature);
@@ -147,7 +147,7 @@ describe('public OpenPGP keys', () => {
 });
 
 describe('a file of public keys, mangled in any way (fuzz)', () => {
-  it('is read or refused, never an exception', async () => {
+  it('is read or rejected, and never throws', async () => {
     const rsa = publicOf(await made({ type: 'rsa', rsaBits: 2048 }));
     const ecc = publicOf(await made());
     for (const [seed, file] of [rsa, ecc, armourKeys([ecc])].entries()) {
@@ -174,7 +174,7 @@ describe('a file of public keys, mangled in any way (fuzz)', () => {
 });
 
 describe('the address of a user id', () => {
-  it('is read by the strict parser, or there is none', () => {
+  it('is read by the strict parser, or is absent', () => {
     const cases: [string, string | null][] = [
       ['Alice <alice@example.net>', 'alice@example.net'],
       ['Alice (work) <Alice@EXAMPLE.net>', 'Alice@example.net'],

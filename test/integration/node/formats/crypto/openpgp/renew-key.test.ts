@@ -1,4 +1,4 @@
-/** Keys of ours that last longer or are revoked, as GnuPG reads them. */
+/** Our keys after extension or revocation, as GnuPG reads them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { revokedKey, withExtendedExpiry } from '#node/formats/crypto/openpgp/renew-key.ts';
@@ -17,7 +17,7 @@ after(async () => {
   await ours.gateway.stop();
 });
 
-/** Validity and end of the primary key and its subkeys. */
+/** The validity and expiry of the primary key and its subkeys. */
 const seen = (address: string): (string | undefined)[][] =>
   gpg
     .mustRun(['--with-colons', '--list-keys', address])
@@ -27,9 +27,9 @@ const seen = (address: string): (string | undefined)[][] =>
     .filter(([kind]) => kind === 'pub' || kind === 'sub')
     .map(([, validity, , , , , ends]) => [validity === 'r' || validity === 'e' ? validity : 'good', ends]);
 
-describe('a key of ours', () => {
+describe('our own key', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
-    it(`lasts longer, with all its parts, for who has the old copy: ${algorithm}`, async () => {
+    it(`is extended with all its subkeys, also for holders of the old copy: ${algorithm}`, async () => {
       const address = `${algorithm}@example.org`;
       const key = await ours.make(algorithm, address);
       const end = Math.floor(Date.now() / 1000) * 1000 + 500 * DAY_MS;
@@ -44,7 +44,7 @@ describe('a key of ours', () => {
       assert.ok(gpg.mustRun([...later, '--encrypt', '--recipient', address], 'x').length > 0);
     });
 
-  it('says itself that it is revoked, and why', async () => {
+  it('carries its own revocation, with the reason', async () => {
     const key = await ours.make('curve25519', 'gone@example.org');
     gpg.mustRun(['--import'], key.publicKey);
     gpg.mustRun(['--import'], await revokedKey(ours.signer(key), 'superseded', Date.now()));

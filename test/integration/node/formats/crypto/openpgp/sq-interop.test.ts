@@ -85,7 +85,7 @@ describe('OpenPGP with sq', () => {
   }
 });
 
-describe('OpenPGP of RFC 9580', () => {
+describe('RFC 9580 OpenPGP', () => {
   let ours: OurSide;
   before(async () => {
     ours = await OurSide.start();

@@ -1,4 +1,4 @@
-/** One password with umlauts, as programs of several decades and systems wrote it into PKCS#12 files. */
+/** A password with umlauts, in the encodings that programs of various ages and systems use for PKCS#12 files. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ const MODERN: string[] = [];
 const OLD = ['-keypbe', 'PBE-SHA1-3DES', '-certpbe', 'PBE-SHA1-3DES', '-macalg', 'sha1'];
 let folder: string;
 
-/** OpenSSL takes the octets of the password as they stand in a file. */
+/** OpenSSL uses the bytes of the password file unchanged. */
 function p12(password: Buffer, options: readonly string[]): Buffer {
   writeFileSync(join(folder, 'password'), password);
   const files = ['-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'file:password'];

@@ -1,5 +1,6 @@
 /**
- * PKCS#12 with OpenSSL, NSS and node-forge as partners, both directions; wrong passwords and garbage.
+ * PKCS#12 interoperability with OpenSSL, NSS and node-forge in both directions, plus wrong passwords and garbage.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -113,7 +114,7 @@ describe('a PKCS#12 file made by OpenSSL', () => {
         [rsa.der],
       );
     });
-    it(`is refused under another password: ${kind}`, () => {
+    it(`is rejected with another password: ${kind}`, () => {
       const octets = exported(rsa, '-passout', `pass:${PASSWORD}`, ...args);
       assert.throws(() => readPkcs12(octets, 'wrong'), code('wrong-password'));
     });
@@ -128,7 +129,7 @@ describe('a PKCS#12 file made by OpenSSL', () => {
   it('without a password is read with the empty one', () => {
     isKeyOf(readPkcs12(exported(rsa, '-passout', 'pass:'), '').keys[0]!.pkcs8, rsa);
   });
-  it('gives the certificate of the key first, whatever the order in the file', () => {
+  it("returns the key's certificate first, whatever the order in the file", () => {
     const chain = path('chain.pem');
     writeFileSync(
       chain,
@@ -152,7 +153,7 @@ describe('a PKCS#12 file made by others', () => {
     const octets = Buffer.from(forge.asn1.toDer(asn1).getBytes(), 'latin1');
     isKeyOf(readPkcs12(octets, 'forge').keys[0]!.pkcs8, rsa);
   });
-  it('NSS: read, both what it writes today and what it reads of ours', () => {
+  it('NSS: we read what it writes today, and it reads ours', () => {
     const db = path('nss');
     run('mkdir', db);
     run('certutil', '-N', '-d', db, '--empty-password');
@@ -172,7 +173,7 @@ describe('a PKCS#12 file made by others', () => {
   });
 });
 
-describe('a PKCS#12 file of ours', () => {
+describe('a PKCS#12 file that we write', () => {
   it('is read by OpenSSL and by ourselves, for every type of key', () => {
     for (const who of [rsa, ec, ed]) {
       const pkcs8 = who.key.export({ format: 'der', type: 'pkcs8' });
@@ -210,7 +211,7 @@ describe('a PKCS#12 file of ours', () => {
   });
 });
 
-describe('what is no PKCS#12 file', () => {
+describe('input that is not a PKCS#12 file', () => {
   const good = exported(rsa, '-passout', 'pass:x');
   it('is malformed', () => {
     const pem = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
@@ -218,7 +219,7 @@ describe('what is no PKCS#12 file', () => {
       assert.throws(() => readPkcs12(Buffer.from(bad), 'x'), code('malformed'));
     }
   });
-  it('with absurd iterations does not keep us busy', () => {
+  it('with an absurd iteration count is rejected quickly', () => {
     const at = good.lastIndexOf(Buffer.from('02020800', 'hex'));
     const octets = Buffer.concat([good.subarray(0, at), Buffer.from('020407ffffff', 'hex')]);
     octets.writeUInt16BE(octets.length - 4, 2);

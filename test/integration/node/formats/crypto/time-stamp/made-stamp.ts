@@ -1,4 +1,4 @@
-/** Time stamps of any time, by any certificate: what no real authority gives. */
+/** Creates time stamps with any time and any certificate, which no real time-stamping authority would issue. */
 import { createHash, randomBytes } from 'node:crypto';
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import {
@@ -21,7 +21,7 @@ import {
   softwareSigner,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
-/** A certificate that makes time stamps. */
+/** A time-stamping certificate. */
 export const clockOf = (issuer: Made, shape: Shape = {}): Made => {
   const usage = extension(OID.extendedKeyUsage, sequence(oid(OID.timeStamping)), true);
   return make({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });

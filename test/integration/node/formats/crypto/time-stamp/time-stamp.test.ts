@@ -28,7 +28,7 @@ function stampOver(over: Uint8Array, policy?: string): Uint8Array {
 
 describe('a time stamp', () => {
   const text = Buffer.from('what was there');
-  it('is asked for, and read, as openssl does both', () => {
+  it('is requested and parsed as openssl does it', () => {
     const stamp = readTimeStamp(stampOver(text), text);
     assert.ok(stamp);
     assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
@@ -39,7 +39,7 @@ describe('a time stamp', () => {
     assert.equal(readTimeStamp(stampOver(text, '1.2.3.4.5'), text)?.policy, '1.2.3.4.5');
   });
 
-  it('is refused in words', () => {
+  it('that is refused comes with a reason', () => {
     const refusal = (query: Uint8Array) => readTimeStampResponse(clock.answer(query));
     assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
       kind: 'refused',
@@ -53,7 +53,7 @@ describe('a time stamp', () => {
     });
   });
 
-  it('is over these octets and no others, and whole', () => {
+  it('covers exactly these bytes, and must be intact', () => {
     const token = stampOver(text);
     assert.equal(readTimeStamp(token, Buffer.from('something else')), null);
     for (let at = 0; at < token.length; at += 7) {
@@ -61,7 +61,7 @@ describe('a time stamp', () => {
       altered[at] = (altered[at] as number) ^ 1;
       const stamp = readTimeStamp(altered, text);
       if (stamp === null) continue;
-      // What came along beside it (the root) is not signed by it.
+      // The accompanying root certificate is not covered by the signature.
       assert.equal(stamp.atMs, readTimeStamp(token, text)?.atMs);
       assert.equal(stamp.certificate.sha256, readTimeStamp(token, text)?.certificate.sha256);
     }
@@ -71,7 +71,7 @@ describe('a time stamp', () => {
 });
 
 describe('a signature with a time stamp', () => {
-  it('carries it over its value, as openssl checks', async () => {
+  it('carries it over the signature value, as openssl verifies', async () => {
     let value: Uint8Array = new Uint8Array(0);
     const cms = await signDetached([MAIL], {
       ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
@@ -99,7 +99,7 @@ describe('a signature with a time stamp', () => {
     assert.match(printed, /unsignedAttrs:\s+object: id-smime-aa-timeStampToken/);
   });
 
-  it('is as good as one without when unsigned attributes cannot be read', async () => {
+  it('counts as one without a stamp if its unsigned attributes cannot be parsed', async () => {
     const cms = await signDetached([MAIL], {
       ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
       stamp: async () => Buffer.from('0400', 'hex'),

@@ -1,4 +1,4 @@
-/** Reading certificates: OpenSSL's and made ones; bound addresses; names; bundles; hostile octets. */
+/** Parsing certificates from OpenSSL and hand-made ones: bound addresses, names, bundles and hostile input. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate as NodeCertificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -43,18 +43,18 @@ const named = (...names: readonly DerNode[]): Shape => ({
 });
 
 describe('the addresses of a certificate', () => {
-  it('are its mail names, the domain in lower case', () => {
+  it('are its rfc822Name entries, with the domain in lower case', () => {
     assert.deepEqual(bound({ mail: ['Alice@Example.ORG', 'b@example.org', 'b@example.org'] }), [
       'Alice@example.org',
       'b@example.org',
     ]);
   });
-  it('of the world stand in SmtpUTF8Mailbox only (RFC 9598)', () => {
+  it('may be internationalised only in SmtpUTF8Mailbox (RFC 9598)', () => {
     assert.deepEqual(bound(named(smtpUtf8('δοκιμή@example.org'))), ['δοκιμή@example.org']);
     assert.deepEqual(bound(named(smtpUtf8('alice@example.org'))), []);
     assert.deepEqual(bound(named(rfc822('d\u00e9@example.org'))), []);
   });
-  it('that are odd in any way bind nothing', () => {
+  it('bind nothing if they are malformed in any way', () => {
     for (const odd of [
       ' alice@example.org',
       'alice@example.org ',
@@ -77,14 +77,14 @@ describe('the addresses of a certificate', () => {
   it('a bad one does not hide a good one', () => {
     assert.deepEqual(bound({ mail: ['a@example.org\0', 'b@example.org'] }), ['b@example.org']);
   });
-  it("are those of the subject's emailAddress only where there is no mail name", () => {
+  it("come from the subject's emailAddress only if there is no rfc822Name", () => {
     assert.deepEqual(bound({ email: 'old@example.org' }), ['old@example.org']);
     assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['x@example.net'] }), ['x@example.net']);
     assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['odd one@example.net'] }), []);
     const dns = named(implicit(2, ia5String('example.org')));
     assert.deepEqual(bound({ email: 'old@example.org', ...dns }), ['old@example.org']);
   });
-  it('match an address whatever its case in ASCII, and nothing else', () => {
+  it('match an address ignoring ASCII case, and nothing else', () => {
     const { certificate } = make({ mail: ['Alice@Example.ORG'] });
     assert.equal(bindsAddress(certificate, 'alice@example.org'), true);
     assert.equal(bindsAddress(certificate, 'alice@example.org.'), false);
@@ -210,7 +210,7 @@ describe('a bundle of certificates', () => {
     const text = pem(ca.certificate.der) + pem(Buffer.from('garbage')) + pem(alice.certificate.der);
     assert.deepEqual(found(Buffer.from(text)), [both[0], 'bad 2', both[1]]);
   });
-  it('is empty where there is none', () => {
+  it('is empty if there are none', () => {
     const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const none of ['', 'hello', key as string]) {
       assert.deepEqual(found(Buffer.from(none)), [], JSON.stringify(none));
@@ -220,8 +220,8 @@ describe('a bundle of certificates', () => {
   });
 });
 
-describe('hostile octets', () => {
-  it('are refused with X509Error and nothing else, whatever was changed', async () => {
+describe('hostile input', () => {
+  it('is rejected with X509Error and nothing else, whatever was changed', async () => {
     const ca = root();
     const line = { serial: '4a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW } as const;
     const dates = { thisUpdateMs: NOW, nextUpdateMs: NOW + 1000, number: 1 };

@@ -63,15 +63,15 @@ const ask = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
 const entryOf = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
 
-describe('a CRL of ours', () => {
-  it('is what OpenSSL judges by', async () => {
+describe('our own CRL', () => {
+  it('is honoured by OpenSSL', async () => {
     const crl = await issue([line(alice.certificate.serial, { reason: 'keyCompromise' })]);
     const roots = [ca.certificate];
     const verdict = (leaf: typeof alice) => opensslVerdict({ leaf: leaf.certificate, roots, crl });
     assert.match(verdict(alice), /certificate revoked/);
     assert.equal(verdict(bob), 'OK');
   });
-  it('has version 2, a number, the key identifier, and a reason for each line', async () => {
+  it('has version 2, a number, the key identifier, and a reason for each entry', async () => {
     const crl = await issue([line('4a0b0c', { reason: 'superseded' }), line('00ff')], NOW, 300);
     const shown = inFolder((folder) => {
       const file = join(folder, 'crl.pem');
@@ -85,7 +85,7 @@ describe('a CRL of ours', () => {
     assert.match(shown, /Serial Number: 4A0B0C\s+Revocation Date: Jan 14 00:00:00 2030 GMT[^S]+Superseded/);
     assert.match(shown, /Serial Number: FF\s/);
   });
-  it('reads back', async () => {
+  it('can be read back', async () => {
     const crl = readCrl(
       await issue([line('4a0b0c', { reason: 'affiliationChanged' }), line('ff')], NOW, 255),
     );
@@ -103,7 +103,7 @@ describe('a CRL of ours', () => {
     assert.equal(entryOf(crl, '01'), null);
     assert.equal(readCrl(await issue([])).entryCount, 0);
   });
-  it('with 20,000 lines is read and indexed', async () => {
+  it('with 20,000 entries is read and indexed', async () => {
     const lines = Array.from({ length: 20_000 }, (_, i) => {
       const serial = Buffer.concat([Buffer.from([0x40]), randomBytes(15)]).toString('hex');
       return line(serial, i % 2 ? { reason: 'superseded' } : {});
@@ -115,7 +115,7 @@ describe('a CRL of ours', () => {
   });
 });
 
-describe('a list of twenty megabytes', () => {
+describe('a CRL of twenty megabytes', () => {
   it('is read and verified, and every entry is found', () => {
     const lines = manyLines(NOW - DAY);
     const der = bareCrl([extension(OID.crlNumber, integer(1))], lines);
@@ -130,7 +130,7 @@ describe('a list of twenty megabytes', () => {
   });
 });
 
-describe("another authority's CRL", () => {
+describe("another CA's CRL", () => {
   it('made by OpenSSL is read and verified', () => {
     inFolder((folder) => {
       const path = (name: string): string => join(folder, name);
@@ -198,35 +198,35 @@ authorityKeyIdentifier = keyid
 `;
 
 describe('what CRLs say about a certificate', () => {
-  it('good, revoked, or unknown without a list', async () => {
+  it('good, revoked, or unknown without a CRL', async () => {
     assert.equal(ask([]), 'unknown');
     const lists = listsOf(await issue([line(alice.certificate.serial)]));
     assert.equal(ask(lists, alice), 'revoked');
     assert.equal(ask(lists, bob), 'good');
   });
-  it('an outdated list leaves it unknown, but what it revoked stays revoked', async () => {
+  it('an outdated CRL leaves it unknown, but its revocations still apply', async () => {
     const lists = listsOf(await issue([line(alice.certificate.serial)]));
     assert.equal(ask(lists, bob, NOW + 8 * DAY), 'unknown');
     assert.equal(ask(lists, alice, NOW + 8 * DAY), 'revoked');
     assert.equal(ask(lists, bob, NOW - DAY), 'unknown');
   });
-  it('the later list counts, in whatever order they come', async () => {
+  it('the later CRL wins, in whatever order they arrive', async () => {
     const before = await issue([line(alice.certificate.serial)], NOW - DAY, 1);
     const after = await issue([], NOW, 2);
     assert.equal(ask(listsOf(before, after)), 'good');
     assert.equal(ask(listsOf(after, before)), 'good');
   });
-  it('a list of another key, or by a CA that must not sign lists, is not taken', async () => {
+  it('a CRL signed by another key, or by a CA that may not sign CRLs, is ignored', async () => {
     const list = readCrl(await issue([]));
     assert.equal(verifiedCrl(list, root().certificate), null);
     assert.equal(verifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
-  it('a list with a limited scope says nothing beyond it', () => {
+  it('a CRL with a limited scope says nothing outside it', () => {
     const scope = (...fields: DerNode[]) =>
       extension(OID.issuingDistributionPoint, sequence(...fields), true);
     const verdict = (...extensions: ReturnType<typeof extension>[]) => ask(listsOf(bareCrl(extensions)));
     assert.equal(verdict(scope(implicit(1, boolean(true)))), 'good'); // users
-    assert.equal(verdict(scope(implicit(2, boolean(true)))), 'unknown'); // authorities
+    assert.equal(verdict(scope(implicit(2, boolean(true)))), 'unknown'); // CAs
     assert.equal(verdict(scope(implicit(3, bitString(Buffer.from([0x40]), 6)))), 'unknown'); // some reasons
     assert.equal(verdict(scope(implicit(4, boolean(true)))), 'good'); // other issuers', too
     assert.equal(verdict(extension(OID.deltaCrlIndicator, integer(1), true)), 'unknown');
@@ -234,7 +234,7 @@ describe('what CRLs say about a certificate', () => {
   });
 });
 
-/** Signed by `ca`, with the extensions given and no lines. */
+/** Signed by `ca`, with the given extensions and no entries. */
 function bareCrl(extensions: readonly ReturnType<typeof extension>[], lines?: Uint8Array): Uint8Array {
   const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
   const tbs = encodeDer(

@@ -1,4 +1,4 @@
-/** Mutated certificates, CRLs and PKCS#12 files into their readers: no error but documented ones. */
+/** Feeds mutated certificates, CRLs and PKCS#12 files to their parsers: only documented errors. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -45,8 +45,8 @@ function onlyDocumented(read: () => unknown): void {
   }
 }
 
-describe('readers of certificates', () => {
-  it(`bear what is thrown at them, seed ${SEED}`, async () => {
+describe('certificate parsers', () => {
+  it(`survive mutated input, seed ${SEED}`, async () => {
     const top = root();
     const issuing = authority(top, 'Issuing');
     const leaf = person(issuing, { mail: ['a@x.example'] });

@@ -1,4 +1,4 @@
-/** What GnuPG's `gpgsm` thinks of chains of certificates; asked about all of them at once, since it starts slowly. */
+/** The verdicts of GnuPG's `gpgsm` on certificate chains. All are checked in one run, because it starts slowly. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ interface KnownChain {
   readonly anchor: X509Certificate;
 }
 
-/** `OK` or what it prints of the fault, for each chain. From `atMs` on its clock goes on. */
+/** For each chain, `OK` or the error that it prints. Its clock starts at `atMs`. */
 export function gpgsmVerdicts(chains: readonly KnownChain[], atMs: number): string[] {
   return inFolder((home) => {
     const anchors = new Set(chains.map(({ anchor }) => fingerprint(anchor)));

@@ -1,4 +1,4 @@
-/** Issuing by our own authority: what OpenSSL reads in it, what it verifies, what we refuse to issue. */
+/** Issuing with the built-in CA: what OpenSSL reads and verifies, and what we refuse to issue. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
@@ -71,7 +71,7 @@ const text = (certificate: X509Certificate): string =>
     return openssl('x509', '-in', file, '-noout', '-text', '-nameopt', 'RFC2253');
   });
 
-describe('an authority of our own', () => {
+describe('the built-in CA', () => {
   for (const type of ['rsa', 'P-256', 'P-384', 'ed25519']) {
     it(`signs with ${type}, for every kind of key; OpenSSL verifies it, strictly`, async () => {
       const key = keys[type]!;
@@ -86,7 +86,7 @@ describe('an authority of our own', () => {
         const publicKey = publicDer(keys[subject]!);
         const leaf = await issueMailCertificate(request(ca, { publicKey, usage }), softwareSigner(key));
         const purpose = usage === 'sign' ? ('smimesign' as const) : ('smimeencrypt' as const);
-        // OpenSSL 3.0 lets only keyEncipherment encrypt mail, not the keyAgreement of curves.
+        // OpenSSL 3.0 accepts only keyEncipherment for mail encryption, not the keyAgreement of EC keys.
         const asked = subject === 'rsa' || usage === 'sign' ? { purpose } : {};
         assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true, ...asked }), 'OK');
         const found = findPath(leaf, {
@@ -154,7 +154,7 @@ describe('an authority of our own', () => {
     assert.match(shown, /Not Before: Jan 14 23:00:00 2030 GMT\s+Not After : Jan 12 22:59:59 2040 GMT/);
   });
 
-  it('issues what the S/MIME profile asks for', async () => {
+  it('issues what the S/MIME profile requires', async () => {
     const ca = await rootOf(keys.rsa!);
     const leaf = await issueMailCertificate(request(ca), softwareSigner(keys.rsa!));
     const shown = text(leaf);
@@ -189,7 +189,7 @@ describe('an authority of our own', () => {
     assert.deepEqual(await usage({ usage: 'both', publicKey }), ['digitalSignature', 'keyAgreement']);
   });
 
-  it('binds an address of the world by SmtpUTF8Mailbox (RFC 9598)', async () => {
+  it('binds an internationalised address with SmtpUTF8Mailbox (RFC 9598)', async () => {
     const ca = await rootOf(keys['P-256']!);
     const leaf = await issueMailCertificate(
       request(ca, { address: 'δοκιμή@example.org' }),
@@ -199,7 +199,7 @@ describe('an authority of our own', () => {
     assert.equal(opensslVerdict({ leaf, roots: [ca] }), 'OK');
   });
 
-  it('names the organisation with its registration, when it is told to', async () => {
+  it('includes the organisation and its registration number on request', async () => {
     const ca = await rootOf(keys['P-256']!);
     const issue = (change: object) =>
       issueMailCertificate(
@@ -230,7 +230,7 @@ describe('an authority of our own', () => {
     assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true }), 'OK');
   });
 
-  it('does not outlive itself', async () => {
+  it('issues nothing that outlives it', async () => {
     const ca = await rootOf(keys['P-256']!);
     const late = request(ca, { atMs: ca.notAfterMs - 86_400_000 });
     const leaf = await issueMailCertificate(late, softwareSigner(keys['P-256']!));
@@ -269,7 +269,7 @@ describe('an authority of our own', () => {
     assert.equal(signatures, 0);
   });
 
-  it('does not give out a certificate that another key has signed', async () => {
+  it('does not return a certificate that another key has signed', async () => {
     const ca = await rootOf(keys['P-256']!);
     const stranger = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
     const rejected = { code: 'profile-violation' };
@@ -282,8 +282,8 @@ describe('an authority of our own', () => {
   });
 });
 
-describe('the check against the profile', () => {
-  it('sees each fault in a certificate from elsewhere', () => {
+describe('the profile check', () => {
+  it('detects each violation in a third-party certificate', () => {
     const ca = root();
     const flawed = make({
       issuer: ca,
@@ -315,7 +315,7 @@ describe('the check against the profile', () => {
       assert.ok(breaches.includes(expected), `${expected}: not in ${breaches.join('; ')}`);
     }
   });
-  it('sees each fault in a root', () => {
+  it('detects each violation in a root', () => {
     const breaches = rootProfileViolations(root().certificate);
     assert.deepEqual(breaches, ['validity of 8 to 25 years', 'subject without CN, O and C']);
   });

@@ -1,6 +1,4 @@
-/**
- * Chains of certificates for tests, and who judges them: this gateway, `openssl verify`, and GnuPG's `gpgsm`.
- */
+/** Certificate chains for tests, and three validators for them: this gateway, `openssl verify` and GnuPG's `gpgsm`. */
 import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -41,13 +39,13 @@ function opensslSays({ leaf, others, anchor }: Chain): string {
     ...request,
     intermediates: new CertificatePool(certificatesOf(others)),
   });
-  // It follows one way up and never turns back: where there are several it is given the one that was found.
+  // gpgsm follows one path and never backtracks, so where there are several it is given the one that we found.
   const known = found.ok ? found.path.slice(1, -1) : certificatesOf(others);
   const purpose = 'smimesign';
   return opensslVerdict({ leaf: leaf.certificate, roots: [anchor.certificate], others: known, purpose });
 }
 
-/** A rule, what it makes of a chain, and who sees it otherwise, with the reason. */
+/** A rule, its verdict on a chain, and which validator disagrees and why. */
 export type Row = readonly [
   rule: string,
   verdict: 'ok' | PathProblem,
@@ -55,7 +53,7 @@ export type Row = readonly [
   otherwise?: { readonly openssl?: string; readonly gpgsm?: string },
 ];
 
-/** One test for each row. A reason that does not hold any more fails, too. `gpgsm` is asked where it has such rules. */
+/** One test per row. A disagreement that no longer occurs also fails. `gpgsm` is consulted where it implements such rules. */
 export function judgeEach(rows: readonly Row[], judges: { readonly gpgsm: boolean }): void {
   let gpgsm: readonly string[] = [];
   before(() => {

@@ -1,6 +1,6 @@
 /**
- * What a CA may name whom it certifies (RFC 5280 §4.2.1.10, RFC 9598 §6), form by form: permitted, excluded, and what
- * cannot be compared. `openssl verify` judges each, too; `gpgsm` refuses every CA whose names are constrained.
+ * Name constraints (RFC 5280 §4.2.1.10, RFC 9598 §6) for each name form: permitted, excluded, and not comparable.
+ * `openssl verify` checks each case too; `gpgsm` rejects every name-constrained CA.
  */
 import { describe } from 'node:test';
 import {
@@ -33,7 +33,7 @@ const directory = (name: string): DerNode => explicit(4, writeName([{ oid: OID.c
 
 const top = root();
 
-/** Below a CA that may issue for these names and not for those. */
+/** A chain under a CA with these permitted and excluded names. */
 function named(
   permitted: readonly DerNode[],
   excluded: readonly DerNode[],

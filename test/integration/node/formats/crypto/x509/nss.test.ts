@@ -1,4 +1,4 @@
-/** An authority of NSS, the library of Thunderbird: its certificates, its list and its people's signatures are read here. */
+/** Reads the certificates, CRL and signatures of a CA made with NSS, Thunderbird's library. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -28,13 +28,13 @@ before(() => {
     const args = ['-S', '-z', 'noise', '-n', name, '-s', `CN=${name}`, '-v', '6', ...options];
     return run('certutil', args, input);
   };
-  const isCa = 'y\n\ny\n'; // Asked by `-2`: a CA, of any path length, critical.
+  const isCa = 'y\n\ny\n'; // The answers to the prompts of `-2`: a CA, any path length, critical.
   const usage = 'certSigning,crlSigning,critical';
   make('ca', ['-x', '-t', 'C,C,C', '-k', 'ec', '-q', 'nistp256', '-m', '1', '--keyUsage', usage, '-2'], isCa);
   for (const [number, name] of ['alice', 'bob'].entries()) {
     const names = ['--extSAN', `email:${name}@partner.example`, '--extKeyUsage', 'emailProtection'];
     const by = ['-c', 'ca', '-t', ',,', '-m', String(10 + number), '-k', 'rsa', '-g', '2048'];
-    // cmsutil signs only with a certificate that is for both.
+    // cmsutil signs only with a certificate for both signing and encryption.
     make(name, [...by, ...names, '--keyUsage', 'digitalSignature,keyEncipherment,critical']);
   }
   const time = (atMs: number): string => `${new Date(atMs).toISOString().replace(/\D/g, '').slice(0, 14)}Z`;
@@ -43,7 +43,7 @@ before(() => {
   run('crlutil', ['-G', '-n', 'ca', '-c', 'list', '-Z', 'SHA256', '-o', 'crl']);
 });
 
-it('certificates of certutil have a path, and the list of crlutil says who is revoked', () => {
+it('certificates from certutil have a valid path, and the CRL from crlutil lists the revoked one', () => {
   const ca = certificateOf('ca');
   const list = verifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
   const [anchors, intermediates] = [new CertificatePool([ca]), new CertificatePool()];
@@ -55,7 +55,7 @@ it('certificates of certutil have a path, and the list of crlutil says who is re
   }
 });
 
-it('a signature of cmsutil is verified', () => {
+it('a signature from cmsutil is verified', () => {
   writeFileSync(join(folder, 'mail'), 'Content-Type: text/plain\r\n\r\nhello\r\n');
   const cms = run('cmsutil', ['-S', '-N', 'alice', '-H', 'SHA256', '-G', '-i', 'mail']);
   const pieces: Uint8Array[] = [];

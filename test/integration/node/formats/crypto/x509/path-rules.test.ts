@@ -1,6 +1,6 @@
 /**
- * Each rule of RFC 5280 §6.1 with a chain that keeps it and one that breaks it, judged by this gateway, by `openssl verify`
- * and by `gpgsm`. Where one of them sees it otherwise, its row has the reason. Constraints on names are in
+ * Each rule of RFC 5280 §6.1, with one chain that satisfies it and one that violates it, validated by this gateway,
+ * `openssl verify` and `gpgsm`. Where one of them disagrees, the row gives the reason. Name constraints are in
  * `name-rules.test.ts`.
  */
 import { describe } from 'node:test';
@@ -56,7 +56,7 @@ const odd = (critical: boolean): DerNode =>
 
 const home = root({ name: 'Home', more: [policies(OID.anyPolicy)] });
 
-/** Below one CA of this shape, or several one under the other. */
+/** A chain under one or more nested CAs of these shapes. */
 function under(authorities: readonly Shape[], leaf: Shape = {}, anchor = home): Chain {
   const others: Made[] = [];
   for (const [depth, shape] of authorities.entries()) {
@@ -64,21 +64,21 @@ function under(authorities: readonly Shape[], leaf: Shape = {}, anchor = home): 
   }
   return { leaf: person(others.at(-1) ?? anchor, leaf), others, anchor };
 }
-/** The same with extensions alone. */
+/** The same, specified by extensions only. */
 const having = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
   under(
     authorities.map((more) => ({ more })),
     { more: leaf },
   );
 
-/** Signed with the key of `home`, which it calls by this name. */
+/** Signed with the key of `home`, but with this issuer name. */
 const calling = (name: string): Chain => ({
   leaf: person({ certificate: make({ name }).certificate, key: home.key }),
   others: [],
   anchor: home,
 });
 
-/** Home → bridge → partner. `back`: with certificates the other way round, which make loops. */
+/** Home → bridge → partner. `back` adds the reverse certificates, which form loops. */
 function bridged(shape: Shape, back: boolean): Chain {
   const bridge = root({ name: 'Bridge' });
   const partner = root({ name: 'Partner' });
@@ -144,7 +144,7 @@ const BASIC: readonly Row[] = [
 
 const confined = root({ name: 'Confined', more: [constraints([rfc822('example.org')])] });
 
-/** RFC 5937 §3.2: who trusts an anchor trusts it within its own limits. */
+/** RFC 5937 §3.2: the constraints of a trust anchor apply. */
 const ANCHORS: readonly Row[] = [
   ['for the names that it permits', 'ok', under([], {}, confined)],
   ['for others', 'name-constraints', under([], { mail: ['a@x.example'] }, confined)],

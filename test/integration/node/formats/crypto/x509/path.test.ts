@@ -1,4 +1,4 @@
-/** Path building, and what mail asks of a path (RFC 8550), each case asked of OpenSSL too. */
+/** Path building, and the requirements for mail (RFC 8550). Each case is also checked with OpenSSL. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -68,7 +68,7 @@ const alice = person(issuing);
 const chain = [middle, issuing];
 
 describe('a path to a trust anchor', () => {
-  it('goes over intermediates', () => {
+  it('goes through intermediates', () => {
     holds(alice, [top], chain);
     const result = ours(alice, [top], chain);
     const names = result.ok ? result.path.map((c) => c.subject.relative[0]?.[0]?.value) : [];
@@ -81,17 +81,17 @@ describe('a path to a trust anchor', () => {
     fails('no-path', alice, [top], [middle]);
     fails('no-path', alice, [root({ name: 'Other Root' })], chain);
   });
-  it('is not made by a name alone: the signature counts', () => {
+  it('needs a valid signature, not just a matching name', () => {
     const forged = person({ certificate: issuing.certificate, key: make({}).key }, { keyIds: false });
     fails('bad-signature', forged, [top], chain);
     fails('bad-signature', person(issuing, { signature: new Uint8Array(70) }), [top], chain);
   });
-  it('finds the right one of two CAs of one name', () => {
+  it('finds the right one of two CAs with the same name', () => {
     const twin = authority(top, 'Issuing', { notAfter: NOW - DAY });
     holds(alice, [top], [twin, middle, issuing]);
     holds(person(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
   });
-  it('of a mesh with loops ends soon', () => {
+  it('terminates quickly in a mesh with loops', () => {
     const a = authority(top, 'A');
     const b = authority(a, 'B');
     const mesh = [a, b];
@@ -112,7 +112,7 @@ describe('validity', () => {
     fails('expired', alice, [top], chain, { atMs: end + 1_000 });
     fails('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
   });
-  it('is asked of each certificate', () => {
+  it('is checked for each certificate', () => {
     const old = authority(top, 'Old', { notAfter: NOW - DAY });
     fails('expired', person(old), [top], [old]);
     const oldRoot = root({ name: 'Old Root', notAfter: NOW - DAY });
@@ -128,7 +128,7 @@ describe('usage for mail (RFC 8550 §4.4)', () => {
     holds(encrypts, [top], chain, { usage: 'encrypt' });
     assert.equal(ours(encrypts, [top], chain, { usage: null }).ok, true);
   });
-  it('is free where the certificate says nothing', () => {
+  it('is unrestricted if the certificate does not specify it', () => {
     const free = make({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
     holds(free, [top], chain, { usage: 'sign' });
     holds(free, [top], chain, { usage: 'encrypt' });

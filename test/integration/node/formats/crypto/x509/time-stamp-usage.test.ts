@@ -1,4 +1,4 @@
-/** Certificates that make time stamps (RFC 3161 §2.3), each case asked of OpenSSL too. */
+/** Time-stamping certificates (RFC 3161 §2.3). Each case is also checked with OpenSSL. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
@@ -29,7 +29,7 @@ const clock = (issuer: Made, shape: Shape = {}): Made =>
     ...shape,
   });
 
-/** `otherwise`: OpenSSL's verdict, where it is not ours. */
+/** `otherwise`: OpenSSL's verdict, if it differs from ours. */
 function judged(leaf: Made, others: readonly Made[] = [], otherwise?: 'OK'): string {
   const pool = (made: readonly Made[]) => new CertificatePool(made.map((m) => m.certificate));
   const found = findPath(leaf.certificate, {
@@ -48,8 +48,8 @@ function judged(leaf: Made, others: readonly Made[] = [], otherwise?: 'OK'): str
   return found.ok ? 'ok' : found.problem;
 }
 
-describe('a certificate for time stamps', () => {
-  it('is for nothing else, and says so critically', () => {
+describe('a time-stamping certificate', () => {
+  it('has no other purpose, in a critical extension', () => {
     assert.equal(judged(clock(top)), 'ok');
     assert.equal(judged(clock(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
     const mail = usage(true, OID.timeStamping, OID.emailProtection);
@@ -57,10 +57,10 @@ describe('a certificate for time stamps', () => {
     assert.equal(judged(clock(top, { more: [] })), 'wrong-usage');
     assert.equal(judged(clock(top, { usage: ['digitalSignature', 'keyEncipherment'] })), 'wrong-usage');
   });
-  it('comes from a CA that is not confined to other purposes', () => {
+  it('comes from a CA that is not restricted to other purposes', () => {
     const clocks = authority(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
     assert.equal(judged(clock(clocks), [clocks]), 'ok');
     const mail = authority(top, 'Mail', { extendedUsage: [OID.emailProtection] });
-    assert.equal(judged(clock(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as the browsers do.
+    assert.equal(judged(clock(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
   });
 });

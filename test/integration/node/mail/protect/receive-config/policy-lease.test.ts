@@ -1,5 +1,6 @@
 /**
- * A gateway that may lack what the others know says so before it refuses a recipient for good.
+ * A gateway that may be behind the others must not reject a recipient permanently.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -48,21 +49,21 @@ async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
   return isTold;
 }
 
-describe('a gateway of a cluster', () => {
-  it('may refuse for good while it has all that the quorum has', async () => {
+describe('a gateway in a cluster', () => {
+  it('may reject permanently while it has all the events of the quorum', async () => {
     assert.equal(await toldFor(MEMBER, 7n), true);
     assert.equal(await readValue(layout.policyUntilSocket), null, 'after its end it may not');
   });
 
-  it('may not while it lacks events, or nobody can tell it whether it does', async () => {
-    rmSync(path); // As after it has joined, or an upgrade: `receive` takes that for a gateway of its own.
+  it('may not while it lacks events, or cannot find out whether it does', async () => {
+    rmSync(path); // As after a join or an upgrade: `receive` would take that for a standalone gateway.
     assert.equal(await toldFor(MEMBER, 6n), false);
     assert.equal(readFileSync(path, 'utf8'), '0');
     assert.equal(await toldFor({ ...MEMBER, quorumHead: null }, 7n), false);
     assert.equal(await toldFor({ ...MEMBER, writable: false, obstacle: 'no-quorum' }, 7n), false);
   });
 
-  it('leaves no such word on a gateway of its own', async () => {
+  it('leaves no lease on a standalone gateway', async () => {
     await toldFor({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
     assert.equal(existsSync(path), false);
   });

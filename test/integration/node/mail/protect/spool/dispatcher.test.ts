@@ -71,7 +71,7 @@ function gateway(
   return { settled, held, reasons, dispatch };
 }
 
-/** The clock goes on only while the mail waits, so that no job is ever late. */
+/** The clock advances only while a message waits, so that no job ever times out. */
 async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
   mock.timers.enable({ apis: ['setTimeout'] });
   dispatch.take(job);
@@ -84,7 +84,7 @@ async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void
 }
 
 describe('the worker pool', () => {
-  it('runs jobs together, answers what they ask', async () => {
+  it('runs jobs concurrently and answers their calls', async () => {
     const p = pool();
     const ends = await Promise.all(
       ['a', 'ask', 'slow', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((path) =>
@@ -97,7 +97,7 @@ describe('the worker pool', () => {
     assert.equal(p.busy, 0);
   });
 
-  it('gives a mail that waits for a place no worker that is being ended', async () => {
+  it('does not give a waiting message to a worker that is being terminated', async () => {
     const p = pool();
     mock.timers.enable({ apis: ['setTimeout'] });
     const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'together'));
@@ -110,8 +110,8 @@ describe('the worker pool', () => {
   });
 });
 
-describe('a mail that needs what is not there now', () => {
-  it('waits and is tried again, and that does not count against it', async () => {
+describe('a message that needs something that is unavailable', () => {
+  it('waits and is retried, without using up an attempt', async () => {
     const { settled, held, dispatch } = gateway();
     dispatch.take({ spoolId: 'l', path: 'later' });
     await dispatch.idle();
@@ -120,8 +120,8 @@ describe('a mail that needs what is not there now', () => {
   });
 });
 
-describe('a mail that comes while a new version replaces the program', () => {
-  it('waits until the program is there again, and is not held', async () => {
+describe('a message that arrives while an upgrade replaces the program', () => {
+  it('waits until the program is back, and is not quarantined', async () => {
     const file = join(marks, 'worker.ts');
     const onWait = (): void => {
       if (!existsSync(file)) symlinkSync(fileURLToPath(ROUGH), file);
@@ -134,8 +134,8 @@ describe('a mail that comes while a new version replaces the program', () => {
   });
 });
 
-describe('a mail that another gateway took over', () => {
-  it('is not waited for, and nothing is settled or held', async () => {
+describe('a message that another gateway took over', () => {
+  it('is not waited for, and nothing is settled or quarantined', async () => {
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => false);
     dispatch.take({ spoolId: 't', path: 'later' });
     await dispatch.idle();
@@ -143,7 +143,7 @@ describe('a mail that another gateway took over', () => {
   });
 });
 
-describe('a suspect that has to wait', () => {
+describe('a suspect message that has to wait', () => {
   it('has not used up an attempt', async () => {
     const mark = join(marks, 's.attempt');
     const deferred = Promise.withResolvers<void>();
@@ -158,14 +158,14 @@ describe('a suspect that has to wait', () => {
   });
 });
 
-describe('a mail that another process always stumbles over', () => {
-  it('does not wait for ever', async () => {
+describe('a message on which another process always fails', () => {
+  it('does not wait forever', async () => {
     const { settled, held, dispatch } = gateway();
     await withoutWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
     assert.deepEqual([settled, held], [[], ['i']]);
   });
 
-  it('holds a mail, with the reason, that has waited ten minutes for what may be lost', async () => {
+  it('is quarantined with the reason after waiting ten minutes for something that may be lost', async () => {
     let waits = 0;
     const onWait = (): void => void waits++;
     const { reasons, dispatch } = gateway(undefined, undefined, undefined, { onWait });
@@ -175,8 +175,8 @@ describe('a mail that another process always stumbles over', () => {
   });
 });
 
-describe('a stop', () => {
-  it('settles what is done, so that it is not sent again, and begins nothing', async () => {
+describe('a shutdown', () => {
+  it('settles finished messages, so that they are not sent again, and starts no new ones', async () => {
     const { settled, held, dispatch } = gateway();
     for (let i = 0; i < 8; i++) dispatch.take({ spoolId: `s${i}`, path: 'slow' });
     for (let i = 0; i < 50; i++) dispatch.take({ spoolId: `w${i}`, path: 'slow' });
@@ -191,9 +191,9 @@ describe('a stop', () => {
   });
 });
 
-describe('a mail that does not survive its worker', () => {
+describe('a message that crashes its worker', () => {
   for (const path of ['die', 'throw', 'eat']) {
-    it(`is tried twice, then held; its neighbours are done (${path})`, async () => {
+    it(`is tried twice and then quarantined, and other messages complete (${path})`, async () => {
       const { settled, held, dispatch } = gateway();
       for (const id of ['n1', path, 'n2']) dispatch.take({ spoolId: id, path: id });
       await dispatch.idle();
@@ -204,14 +204,14 @@ describe('a mail that does not survive its worker', () => {
   }
 
   it('is stopped when it takes too long', async () => {
-    const { settled, held, dispatch } = gateway(2_000); // A neighbour on a busy machine needs a part of it to start.
+    const { settled, held, dispatch } = gateway(2_000); // On a busy machine, another message needs part of this time to start.
     for (const id of ['hang', 'n']) dispatch.take({ spoolId: id, path: id });
     await dispatch.idle();
     assert.deepEqual(held, ['hang']);
     assert.deepEqual(settled, ['n: did n']);
   });
 
-  it('is recognised by its mark after it brought the whole process down twice', async () => {
+  it('is recognised by its marker after it has crashed the whole process twice', async () => {
     writeFileSync(join(marks, 'bad.attempt'), '2');
     const { settled, held, dispatch } = gateway(undefined, new Set(['bad']));
     dispatch.take({ spoolId: 'bad', path: 'x' });
@@ -222,10 +222,10 @@ describe('a mail that does not survive its worker', () => {
   });
 });
 
-describe('what was under way at an unclean end', () => {
+describe('the set of messages in progress at a crash', () => {
   const path = join(marks, 'running');
 
-  it('is suspected, and nothing else', () => {
+  it('is suspect, and no other message is', () => {
     const first = openInFlight(path);
     assert.deepEqual([...first.suspects], []);
     const leave = first.begin('a');
@@ -235,7 +235,7 @@ describe('what was under way at an unclean end', () => {
     assert.deepEqual([...openInFlight(path).suspects].sort(), ['b', 'c']);
   });
 
-  it('keeps no mail from beginning on a full disk', () => {
+  it('does not keep messages from starting on a full disk', () => {
     const full = join(marks, 'full');
     const run = openInFlight(full);
     const write = mock.method(fs, 'writeSync', () => assert.fail('ENOSPC'));
@@ -249,7 +249,7 @@ describe('what was under way at an unclean end', () => {
     assert.equal(write.mock.callCount(), 2);
   });
 
-  it('is nothing after a clean one', () => {
+  it('is empty after a clean shutdown', () => {
     const run = openInFlight(path);
     run.begin('d');
     run.close();

@@ -1,6 +1,6 @@
 /**
- * A day of connections, counted by the sending process, becomes a report to the domain that asks for one (RFC 8460). DNS and
- * the web server that takes reports are the test's words here: the real ones belong to strangers.
+ * A day of connections, counted by the send process, becomes a report to each domain that requests one (RFC 8460). DNS
+ * and the web server that receives reports are simulated, because the real ones belong to third parties.
  */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
@@ -51,10 +51,10 @@ async function start(script: HopScript): Promise<void> {
   );
   send.clock.nowMs = MIDNIGHT_MS - 2 * HOUR_MS;
   await send.stop();
-  await send.start(); // On the day of this clock, not of the machine's.
+  await send.start(); // On the day of the test's clock, not the machine's.
 }
 
-/** Some hours into the next day; `rua`: what the domain publishes. */
+/** Advances some hours into the next day. `rua` is what the domain publishes. */
 async function reportTo(rua: string, takesPosts = true): Promise<void> {
   const settings = structuredClone(send.settings);
   settings.send.tlsReports = { contact: 'tls@inside.example', organisation: 'Inside Ltd' };
@@ -89,8 +89,8 @@ interface Report {
 
 const unpacked = (octets: Uint8Array): Report => JSON.parse(gunzipSync(octets).toString()) as Report;
 
-describe('where a domain wants reports', () => {
-  it('is one record with addresses', () => {
+describe('the reporting policy of a domain', () => {
+  it('is a single record with addresses', () => {
     const both = reportUris([
       'v=TLSRPTv1; rua=mailto:tls%2Bx@o.example?subject=x, https://o.example/r ;x=y',
       'other',
@@ -111,7 +111,7 @@ describe('where a domain wants reports', () => {
   });
 });
 
-describe('a report on TLS', () => {
+describe('a TLS report', () => {
   before(() => {
     ca = testCa();
   });
@@ -123,7 +123,7 @@ describe('a report on TLS', () => {
     posted = [];
   });
 
-  it('goes by mail, even where the TLS that it reports on fails, and is counted in none', async () => {
+  it('is sent by email even if the TLS that it reports on fails, and is not counted in any report', async () => {
     await start({ tls: ca.server('DNS:other.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -167,7 +167,7 @@ describe('a report on TLS', () => {
     ]);
   });
 
-  it('goes over HTTPS, once; by mail where that fails', async () => {
+  it('is sent over HTTPS, once, and by email if that fails', async () => {
     await start({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);

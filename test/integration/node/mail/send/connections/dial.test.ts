@@ -1,4 +1,4 @@
-/** Every address here is the one at which a server of the test listens, so a guard that fails reaches nobody else. */
+/** Every address here is one on which a test server listens, so a failing guard cannot reach anyone else. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
@@ -22,7 +22,7 @@ async function ownHop(): Promise<NextHop> {
 
 type Records = Record<string, unknown[] | string>;
 
-/** DNS as the test wants it; a text is the code of an error, what is not there does not exist. */
+/** Fake DNS. A string is an error code, and a missing entry does not exist. */
 function dns(records: Records): (domain: string, type: string) => Promise<unknown[]> {
   return async (domain, type) => {
     const found = records[`${type} ${domain}`] ?? 'ENOTFOUND';
@@ -63,7 +63,7 @@ async function refusalOf(domain: string, records: Records, port: number, wanted:
 const mx = (...hosts: [string, number][]) => hosts.map(([exchange, priority]) => ({ exchange, priority }));
 
 describe('without a row in the mailer table', () => {
-  it('the best MX that is there is taken, and none that is to be avoided', async () => {
+  it('the best reachable MX is used, and never one that is to be avoided', async () => {
     const { port } = await ownHop();
     const records = { 'MX o.example': mx(['b.example', 20], ['a.example', 10]), 'A b.example': [HERE] };
     assert.equal((await dialTo('o.example', records, port)).hostname, 'b.example');
@@ -83,7 +83,7 @@ describe('without a row in the mailer table', () => {
     records['A last.example'] = [HERE];
     const taken = new Set<string>();
     for (let n = 0; n < 100; n++) taken.add((await dialTo('o.example', records, port)).hostname);
-    assert.deepEqual([...taken].sort(), names); // One is missing once in 10^17 runs.
+    assert.deepEqual([...taken].sort(), names); // One is missed once in 10^17 runs.
   });
 
   it('a domain without MX is its own host (RFC 5321 §5.1)', async () => {
@@ -93,7 +93,7 @@ describe('without a row in the mailer table', () => {
     assert.equal((await dialTo('o.example', noData, port)).hostname, 'o.example');
   });
 
-  it('a null MX and a domain that does not exist are final (RFC 7505)', async () => {
+  it('a null MX and a domain that does not exist are permanent failures (RFC 7505)', async () => {
     const { port } = await ownHop();
     const nullMx = await refusalOf('o.example', { 'MX o.example': mx(['', 0]) }, port);
     assert.deepEqual([nullMx.outcome, nullMx.status], ['refused', '5.1.10']);
@@ -101,7 +101,7 @@ describe('without a row in the mailer table', () => {
     assert.deepEqual([unknown.outcome, unknown.status], ['refused', '5.1.2']);
   });
 
-  it('a DNS that fails is not', async () => {
+  it('a DNS failure is temporary', async () => {
     const { port } = await ownHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
       const answer = await refusalOf('o.example', { 'MX o.example': code }, port);
@@ -109,7 +109,7 @@ describe('without a row in the mailer table', () => {
     }
   });
 
-  it('an MX at an address that no mail server can have is final, with the reason, and not tried', async () => {
+  it('an MX at an address that no mail server can have is a permanent failure, with the reason, and is not tried', async () => {
     const hop = await ownHop();
     const cases: [string, Records][] = [
       ['o.example', { 'MX o.example': mx(['m.example', 1]), 'A m.example': [HERE] }],
@@ -126,7 +126,7 @@ describe('without a row in the mailer table', () => {
     assert.equal(hop.sessions, 0);
   });
 
-  it('but it waits while another of its hosts cannot be looked up', async () => {
+  it('but the message waits while another of its hosts cannot be looked up', async () => {
     const { port } = await ownHop();
     const records: Records = {
       'MX o.example': mx(['m.example', 1], ['n.example', 2]),
@@ -168,7 +168,7 @@ describe('an MX that is the gateway itself', () => {
   });
 });
 
-describe('the source of connections', () => {
+describe('the source address of connections', () => {
   it('is the bind address, for an MX and for a route', async () => {
     const hop = await ownHop();
     const source = { bindAddress: '127.0.0.7' };
@@ -187,7 +187,7 @@ describe('the source of connections', () => {
     assert.deepEqual(hop.clients, ['127.0.0.7', '127.0.0.7']);
   });
 
-  it('has an IP version that is switched on; without such an address the message is deferred', async () => {
+  it('has an enabled IP version, and without such an address the message is deferred', async () => {
     const hop = await ownHop();
     const records = {
       'MX o.example': mx(['a.example', 1], ['b.example', 2]),
@@ -205,11 +205,11 @@ describe('the source of connections', () => {
   });
 });
 
-describe('with an MTA-STS policy that is enforced', () => {
+describe('with an enforced MTA-STS policy', () => {
   const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['*.good.example'] };
   const hosts = { 'A evil.example': [HERE], 'A m.good.example': [HERE], 'A o.example': [HERE] };
 
-  it('only the hosts that it names are tried, and TLS is demanded of them', async () => {
+  it('only the listed hosts are tried, and TLS is required', async () => {
     const { port } = await ownHop();
     const records = { ...hosts, 'MX o.example': mx(['evil.example', 1], ['m.good.example', 9]) };
     const dialled = await dialTo('o.example', records, port, { policy });
@@ -217,7 +217,7 @@ describe('with an MTA-STS policy that is enforced', () => {
     assert.equal((await dialTo('o.example', records, port)).demand.kind, 'none');
   });
 
-  it('mail waits when it names none of them', async () => {
+  it('mail waits if it lists none of them', async () => {
     const hop = await ownHop();
     for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
       const answer = await refusalOf('o.example', records, hop.port, { policy });
@@ -229,7 +229,7 @@ describe('with an MTA-STS policy that is enforced', () => {
 });
 
 describe('a route', () => {
-  it('whose host does not answer leaves the mail waiting', async () => {
+  it('whose host does not respond defers the message', async () => {
     const hop = await nextHop();
     await hop.close();
     const spec = createRouter([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])(

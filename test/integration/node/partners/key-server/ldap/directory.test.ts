@@ -1,4 +1,4 @@
-/** The key server as a directory, asked by OpenLDAP, GnuPG, and a library. */
+/** The LDAP key server, queried by OpenLDAP, GnuPG and a library. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -31,14 +31,14 @@ after(async () => {
 const url = (): string => `ldap://127.0.0.1:${directory.port}`;
 const ldapsearch = (...args: string[]): Promise<Ran> =>
   ran('ldapsearch', ['-x', '-LLL', '-H', url(), ...args]);
-/** Addresses of the entries that a filter finds, below any base. */
+/** The addresses of the entries that a filter finds, under any base. */
 async function found(filter: string, base = ''): Promise<string[]> {
   const { output } = await ldapsearch('-b', base, filter, 'mail');
   return [...output.matchAll(/^mail: (.*)$/gm)].map(([, mail]) => mail as string);
 }
 
 describe('the directory', () => {
-  it('gives certificates to whom mail programs ask for them', async () => {
+  it('returns certificates for the queries that mail clients send', async () => {
     const filters = [
       `(mail=${ALICE})`,
       '(mail=Alice@Example.ORG)',
@@ -60,14 +60,14 @@ describe('the directory', () => {
     assert.doesNotMatch(output, /^pgp/im);
   });
 
-  it('finds them below any base, and each entry by its name', async () => {
+  it('finds them under any base, and each entry by its name', async () => {
     for (const base of ['o=keys', 'dc=example,dc=org', 'ou=People,o=Example\\, Inc.'])
       assert.deepEqual(await found(`(mail=${ALICE})`, base), [ALICE]);
     const { output } = await ldapsearch('-b', `mail=${ALICE},o=keys`, '-s', 'base', 'cn');
     assert.match(output, /^dn: mail=alice@example\.org,o=keys\ncn: Alice Adams$/m);
   });
 
-  it('finds nobody without a whole address', async () => {
+  it('finds nobody without a full address', async () => {
     const filters = [
       '(objectClass=*)',
       '(mail=*)',
@@ -85,7 +85,7 @@ describe('the directory', () => {
     for (const filter of filters) assert.deepEqual(await found(filter), [], filter);
   });
 
-  it('answers for some people at once, and not for many', async () => {
+  it('answers a query for a few users at once, but not for many', async () => {
     assert.deepEqual(await found(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [ALICE, BERT]);
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
@@ -93,14 +93,14 @@ describe('the directory', () => {
     assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
   });
 
-  it('says what it is', async () => {
+  it('describes itself', async () => {
     const root = await ldapsearch('-b', '', '-s', 'base');
     assert.match(root.output, /^namingContexts: o=keys$/m);
     assert.match((await ldapsearch('-b', 'cn=Subschema', '-s', 'base')).output, /^objectClasses: /m);
     assert.match((await ldapsearch('-b', 'o=keys', '-s', 'base')).output, /^dn: o=keys$/m);
   });
 
-  it('speaks TLS from the start or later', async () => {
+  it('supports implicit TLS and StartTLS', async () => {
     const env = { LDAPTLS_CACERT: directory.authority };
     const rest = ['-b', '', `(mail=${ALICE})`, 'mail'];
     const later = await ran('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
@@ -112,7 +112,7 @@ describe('the directory', () => {
     for (const { output } of [later, start]) assert.match(output, /^mail: alice@example\.org$/m);
   });
 
-  it('refuses passwords and changes, by the right result', async () => {
+  it('rejects passwords and changes with the right result code', async () => {
     const results = {
       'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), 49],
       'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), 2],
@@ -125,7 +125,7 @@ describe('the directory', () => {
       assert.equal(code, wanted, `${what}: ${output}`);
   });
 
-  it('works with a library that keeps its connection and asks for pages', async () => {
+  it('works with a library that keeps its connection and requests paged results', async () => {
     const client = new Client({ url: url(), timeout: 10_000 });
     await client.bind('', '');
     for (const address of [ALICE, BERT, ALICE]) {

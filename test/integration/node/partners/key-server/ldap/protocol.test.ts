@@ -1,4 +1,4 @@
-/** The directory's protocol octet by octet: what no good client sends, and what a slow or hostile one does. */
+/** The LDAP protocol at the byte level: what no well-behaved client sends, and what a slow or hostile one does. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
@@ -53,7 +53,7 @@ const search = (id: number, filter: Der): Buffer => {
 };
 const startTls = message(7, tlv(0x77, tlv(0x80, Buffer.from(START_TLS))));
 
-/** Tags and results of the messages that come back until the server hangs up. */
+/** The tags and result codes of the responses, until the server closes the connection. */
 function answersTo(port: number, pieces: readonly Buffer[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1');
@@ -80,7 +80,7 @@ function told(octets: Buffer): string[] {
   return found;
 }
 
-describe('the protocol of the directory', () => {
+describe('the LDAP protocol', () => {
   let directory: RunningDirectory;
   before(async () => {
     directory = await runningDirectory(keys);
@@ -89,7 +89,7 @@ describe('the protocol of the directory', () => {
   const unbind = message(9, tlv(0x42));
   const asked = (...pieces: Buffer[]): Promise<string[]> => answersTo(directory.port, pieces);
 
-  it('takes messages in pieces, and several at once, and answers them in their order', async () => {
+  it('accepts fragmented and pipelined messages, and answers them in order', async () => {
     const all = Buffer.concat([
       search(1, equal('alice@example.org')),
       search(2, equal('bob@example.org')),
@@ -100,7 +100,7 @@ describe('the protocol of the directory', () => {
     assert.deepEqual(await asked(...[...all].map((octet) => Buffer.of(octet))), wanted);
   });
 
-  it('says goodbye to who does not speak it', async () => {
+  it('disconnects a client that does not speak it', async () => {
     const deep = Array.from({ length: 100 }).reduce<Der>(
       (inside) => context(2, inside),
       equal('a@b.example'),
@@ -117,17 +117,17 @@ describe('the protocol of the directory', () => {
     for (const [what, octets] of Object.entries(wrong)) assert.deepEqual(await asked(octets), ['78 2'], what);
   });
 
-  it('knows no passwords by SASL, and no other extension', async () => {
+  it('supports neither SASL passwords nor other extensions', async () => {
     const sasl = message(1, tlv(0x60, integer(3), text(''), context(3, text('PLAIN'), text('\0a\0b'))));
     const whoAmI = message(2, tlv(0x77, tlv(0x80, Buffer.from('1.3.6.1.4.1.4203.1.11.3'))));
     assert.deepEqual(await asked(sasl, whoAmI, unbind), ['61 7', '78 2']);
   });
 
-  it('takes nothing for encrypted that came in clear behind StartTLS', async () => {
+  it('does not treat plaintext sent after StartTLS as encrypted', async () => {
     assert.deepEqual(await asked(Buffer.concat([startTls, search(1, equal('alice@example.org'))])), ['78 0']);
   });
 
-  it('waits neither for a next request nor for the rest of one for ever', async (test) => {
+  it('does not wait forever for the next request or the rest of one', async (test) => {
     test.mock.timers.enable({ apis: ['setTimeout'] });
     for (const octets of [unbind.subarray(0, 3), Buffer.alloc(0)]) {
       let isOver = false;
@@ -143,7 +143,7 @@ describe('the protocol of the directory', () => {
   });
 
   const seed = fuzzSeed(4511);
-  it(`bears what is thrown at it, seed ${seed}`, async () => {
+  it(`survives mutated input, seed ${seed}`, async () => {
     const all = directorySearch({ keys, lookUp: async () => ({ kind: 'nothing' as const }) }, true);
     const like = context(4, text('mail'), sequence(tlv(0x80, Buffer.from('a')), tlv(0x81, Buffer.from('b'))));
     const rule = context(9, tlv(0x82, Buffer.from('mail')), tlv(0x83, Buffer.from('a@b.example')));

@@ -1,17 +1,17 @@
-/** A client of the API for machines that holds each answer against the OpenAPI document. */
+/** A REST API client that validates each response against the OpenAPI document. */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { COMPONENTS, type Schema } from '#node/admin/server/rest/openapi-document.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 
-/** They need a scope of their own, a draft, and the try-out. */
+/** These need an explicit scope, a draft, and demo mode. */
 export const NOT_OF_EVERY_GATEWAY = ['logExport.begin', 'decisions.compare', 'mailbox.list'];
 
 export interface DescribedClient {
-  /** Rejects unless it is done and its answer is as described. */
+  /** Rejects unless the call succeeds and its response matches the schema. */
   call<Answer>(procedure: string, input?: object): Promise<Answer>;
-  /** Calls each procedure that changes nothing and needs no input. */
+  /** Calls every read-only procedure that needs no input. */
   readAll(but: readonly string[]): Promise<void>;
 }
 

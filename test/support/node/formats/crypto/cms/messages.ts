@@ -1,6 +1,4 @@
-/**
- * Mails to protect, and the shortest ways through the API, for the tests of CMS.
- */
+/** Sample messages and API shortcuts for the CMS tests. */
 
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
@@ -14,7 +12,7 @@ export const MAIL = Buffer.from(
   'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, and a line of text.\r\nAnd another one.\r\n',
 );
 
-/** In pieces of odd sizes, as a stream brings them. */
+/** In chunks of odd sizes, as a stream delivers them. */
 export function contentOf(bytes: Uint8Array, pieceBytes = 1000): Content {
   return {
     sizeBytes: bytes.length,
@@ -35,7 +33,7 @@ export function request(person: Person, scheme: SignatureScheme): SignRequest {
   };
 }
 
-/** Reads a signed message that comes in pieces of any size, with its content. */
+/** Reads a signed message, with its content, from chunks of any size. */
 export function read(cms: Uint8Array, detached?: Uint8Array): SignedReport & { content: Buffer } {
   const pieces: Buffer[] = [];
   const report = readSigned({

@@ -1,6 +1,4 @@
-/**
- * People with keys and certificates made by the openssl program, and the private-key operations that CMS asks for.
- */
+/** Users with keys and certificates from the openssl program, and the private key operations that CMS needs. */
 import { execFileSync } from 'node:child_process';
 import {
   constants,
@@ -23,7 +21,7 @@ export interface Person {
   readonly name: string;
   readonly certificate: X509Certificate;
   readonly key: KeyObject;
-  /** Files for the programs. */
+  /** Files for the external programs. */
   readonly certificatePem: string;
   readonly keyPem: string;
   readonly sign: Signer;
@@ -45,14 +43,14 @@ const KEY_ARGUMENTS = {
 
 export type PersonKind = keyof typeof KEY_ARGUMENTS;
 
-/** A folder of its own for a test file, removed afterwards. */
+/** Uses one folder per test file, which is removed afterwards. */
 export class People {
   readonly folder = mkdtempSync(join(tmpdir(), 'sealgate-cms-'));
   readonly #known = new Map<PersonKind, Person>();
 
   constructor() {
     after(() => rmSync(this.folder, { recursive: true, force: true }));
-    this.openssl('genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 -out ca.key'); // gpgsm 2.2 knows RSA only.
+    this.openssl('genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 -out ca.key'); // gpgsm 2.2 supports only RSA.
     const extensions = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'];
     this.run(
       [
@@ -104,7 +102,7 @@ export class People {
         `subjectAltName=email:${kind}@example.org`,
       ].join('\n'),
     );
-    // Keys that cannot sign a request have their public half forced into another one.
+    // A key that cannot sign a CSR has its public half forced into another key's request.
     this.run(['req', '-new', '-key', 'ca.key', '-subj', `/CN=${kind}`, '-out', 'request']);
     this.openssl(
       `x509 -req -in request -force_pubkey ${kind}.pub -CA ca.pem -CAkey ca.key -days 20 -extfile extensions -out ${kind}.pem`,

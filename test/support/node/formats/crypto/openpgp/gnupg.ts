@@ -1,4 +1,4 @@
-/** GnuPG 2, GnuPG 1 and sq as the other side: each with a home folder of its own, removed with what runs in it. */
+/** GnuPG 2, GnuPG 1 and sq as the other side. Each has its own home folder, which is removed together with its daemons. */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

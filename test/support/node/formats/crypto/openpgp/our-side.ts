@@ -1,4 +1,4 @@
-/** Our side of the OpenPGP tests: keys in a running `keys` process, and what the mail line would know of the partner. */
+/** Our side of the OpenPGP tests: keys in a running `keys` process, and what the pipeline would know about the external user. */
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/compressed.ts';
 import type { OpenRequest, OwnKey } from '#node/formats/crypto/openpgp/open.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
@@ -59,7 +59,7 @@ export class OurSide {
     return { keyId: key.keyId, publicKey: key.publicKey, keys: this.gateway.keys };
   }
 
-  /** Everything `openOpenPgp` wants but the message. */
+  /** All the arguments of `openOpenPgp` except the message. */
   opening(
     key: OurKey | null,
     signers: readonly VerificationKey[] = [],

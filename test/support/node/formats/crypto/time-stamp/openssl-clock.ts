@@ -1,6 +1,4 @@
-/**
- * A time stamp authority for tests: `openssl ts` answers what a small HTTP server is asked.
- */
+/** A time-stamping authority for tests: `openssl ts` behind a small HTTP server. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -29,9 +27,9 @@ ess_cert_id_chain = no
 
 export interface Clock {
   readonly folder: string;
-  /** PEM of the root above the authority. */
+  /** The root above the time-stamping certificate, as PEM. */
   readonly root: Buffer;
-  /** The answer to a query, both DER. */
+  /** The response to a query, both as DER. */
   answer(query: Uint8Array): Buffer;
   run(args: readonly string[], input?: Uint8Array): Buffer;
   remove(): void;
@@ -81,12 +79,12 @@ export function opensslClock(usage = 'critical,timeStamping'): Clock {
 export interface ClockServer {
   readonly url: string;
   readonly asked: readonly IncomingMessage[];
-  /** How it answers from now on; the default is the clock's answer. */
+  /** Overrides its responses from now on; null restores the normal ones. */
   answerWith(answer: ((query: Buffer) => Buffer | null) | null): void;
   close(): Promise<void>;
 }
 
-/** RFC 3161 §3.4. `null` as an answer: it says 503. */
+/** RFC 3161 §3.4. A `null` response is served as status 503. */
 export async function serveClock(clock: Clock, tls?: { cert: string; key: string }): Promise<ClockServer> {
   const asked: IncomingMessage[] = [];
   let answer: (query: Buffer) => Buffer | null = clock.answer;

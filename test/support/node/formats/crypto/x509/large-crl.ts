@@ -1,4 +1,4 @@
-/** A revocation list of twenty megabytes and more, as the largest public authorities have, made in a moment. */
+/** Quickly builds a CRL of twenty megabytes or more, as the largest public CAs have. */
 import { randomBytes } from 'node:crypto';
 import { encodeDer, enumerated, integer, sequence, time } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -7,7 +7,7 @@ import { extension } from './made-certificate.ts';
 
 export const LARGE_LIST_ENTRIES = 450_000;
 
-/** The entries of `revoked`, then many with random serial numbers of 16 octets. For a list's `lines`. */
+/** The entries for `revoked`, then many with random 16-byte serial numbers. For a CRL's `lines`. */
 export function manyLines(atMs: number, revoked: readonly X509Certificate[] = []): Buffer {
   const rest = Buffer.concat([
     encodeDer(time(atMs)),
@@ -24,7 +24,7 @@ export function manyLines(atMs: number, revoked: readonly X509Certificate[] = []
   return Buffer.concat([...named, lines]);
 }
 
-/** Serial numbers out of `lines`, one of each `step` entries. */
+/** Every `step`th serial number in `lines`. */
 export function* serialsIn(lines: Buffer, step: number): Generator<Buffer> {
   const bytes = lines.length / LARGE_LIST_ENTRIES;
   for (let i = 0; i < LARGE_LIST_ENTRIES; i += step) yield lines.subarray(i * bytes + 4, i * bytes + 20);

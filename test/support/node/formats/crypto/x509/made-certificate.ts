@@ -1,6 +1,4 @@
-/**
- * Makes certificates and CRLs of any shape, right or wrong, for tests; and asks OpenSSL what it thinks of them.
- */
+/** Builds valid and invalid certificates and CRLs of any shape for tests, and gets OpenSSL's verdict on them. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -52,7 +50,7 @@ export interface Shape {
   readonly more?: readonly DerNode[];
   readonly keyIds?: boolean;
   readonly scheme?: SignatureScheme;
-  /** Octets that replace the signature. */
+  /** Bytes that replace the signature. */
   readonly signature?: Uint8Array;
 }
 
@@ -71,7 +69,7 @@ export const rfc822 = (text: string): DerNode => implicit(1, ia5String(text));
 export const smtpUtf8 = (text: string): DerNode =>
   implicit(0, sequence(oid(OID.smtpUtf8Mailbox), explicit(0, utf8String(text))));
 
-/** `minimum`: written down although it is always 0. */
+/** `minimum` is encoded explicitly, although it is always 0. */
 export const constraints = (
   permitted: readonly DerNode[],
   excluded: readonly DerNode[] = [],
@@ -179,15 +177,15 @@ export interface OpensslQuestion {
   readonly leaf: X509Certificate;
   readonly roots: readonly X509Certificate[];
   readonly others?: readonly X509Certificate[];
-  /** One list, or all that may have to do with the leaf: changes, parts, those of others. */
+  /** One CRL, or all that may concern the leaf: delta, partitioned and indirect ones. */
   readonly crl?: Uint8Array | readonly Uint8Array[];
   readonly purpose?: 'smimesign' | 'smimeencrypt' | 'timestampsign';
   readonly atMs?: number;
-  /** `-x509_strict`: RFC 5280 for those who issue. */
+  /** `-x509_strict`: the requirements of RFC 5280 for issuers. */
   readonly strict?: boolean;
 }
 
-/** What `openssl verify` says; `OK` or its error line. */
+/** The verdict of `openssl verify`: `OK` or its error line. */
 export function opensslVerdict(question: OpensslQuestion): string {
   return inFolder((folder) => {
     const file = (name: string, text: string): string => {
@@ -201,7 +199,7 @@ export function opensslVerdict(question: OpensslQuestion): string {
       'verify',
       '-policy_check',
       '-policy',
-      '2.5.29.32.0', // Any: OpenSSL takes an empty set at its word.
+      '2.5.29.32.0', // Any policy, because OpenSSL treats an empty set literally.
       '-no-CApath',
       '-CAfile',
       file('roots.pem', pems(roots)),

@@ -1,4 +1,4 @@
-/** Makes CRLs of any shape for tests: partitions, changes, some reasons, entries of other issuers. */
+/** Builds CRLs of any shape for tests: partitioned, delta, limited to some reasons, and indirect. */
 import { sign } from 'node:crypto';
 import {
   bitString,
@@ -25,7 +25,7 @@ export interface CrlShape {
   readonly released?: readonly X509Certificate[];
   /** Entries name the issuer of their certificate. */
   readonly indirect?: boolean;
-  /** The only certificates it speaks about name this address. */
+  /** It covers only certificates that name this distribution point. */
   readonly at?: string;
   /** By number (RFC 5280 §5.3.1). */
   readonly reasons?: readonly number[];
@@ -33,16 +33,16 @@ export interface CrlShape {
   readonly changesSince?: number;
   readonly deltaAt?: string;
   readonly thisUpdateMs?: number;
-  /** Null: it does not say. */
+  /** Null omits the field. */
   readonly nextUpdateMs?: number | null;
-  /** It speaks only about certificates of these. */
+  /** It covers only this kind of certificate. */
   readonly only?: 'users' | 'authorities' | 'attributes';
-  /** Why all were revoked, by number. */
+  /** The reason code for all entries. */
   readonly reason?: number;
-  /** More extensions of the list, and of each entry. */
+  /** Additional extensions for the CRL, and for each entry. */
   readonly more?: readonly DerNode[];
   readonly moreOfEntry?: readonly DerNode[];
-  /** Entries as octets, instead of `revoked`. */
+  /** Raw entries, instead of `revoked`. */
   readonly lines?: Uint8Array;
 }
 

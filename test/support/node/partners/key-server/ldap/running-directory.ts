@@ -1,4 +1,4 @@
-/** The directory on free ports of the loopback, and programs that ask it. */
+/** The LDAP key server on free loopback ports, and client programs for it. */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -45,7 +45,7 @@ export interface Ran {
   readonly output: string;
 }
 
-/** The directory answers in this process: it must not stand still meanwhile. */
+/** Asynchronous, because the server runs in this process and must keep responding. */
 export function ran(
   program: string,
   args: readonly string[],

@@ -1,5 +1,7 @@
 /**
- * Two persons' consent to a private key that leaves: asked, approved by another, done once; over a real log and real keys.
+ * Four-eyes approval of a private key export: requested, approved by another operator, and used once. With a real log
+ * and real keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -47,7 +49,7 @@ const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
   approvals.decide({ id, decision, acts: OFFICER }, stage.by(who, 'spoke with Alice'));
 const NEEDED = { code: 'needs-consent' };
 
-describe('without a demand for consent', () => {
+describe('without four-eyes approval', () => {
   it('one operator exports a private key, which OpenSSL opens with its chain', async () => {
     const { bytes, fileName } = await exportBy('anna');
     assert.equal(fileName, 'alice@example.org.p12');
@@ -60,7 +62,7 @@ describe('without a demand for consent', () => {
     });
   });
 
-  it('an OpenPGP key, too, which GnuPG opens with the password', async () => {
+  it('one operator exports an OpenPGP key, which GnuPG opens with the password', async () => {
     const { bytes, fileName } = await exportBy('anna', openpgp);
     assert.equal(fileName, 'alice@example.org.secret.asc');
     const home = mkdtempSync(join(tmpdir(), 'sealgate-consent-'));
@@ -81,7 +83,7 @@ describe('without a demand for consent', () => {
     }
   });
 
-  it('is where a company begins; consent cannot be demanded while nobody could give it', async () => {
+  it('is the initial state, and approval cannot be required while nobody could give it', async () => {
     const { demandedFor, persons } = await approvals.policy();
     assert.deepEqual(
       { demandedFor, persons: persons['export-private-key'] },
@@ -92,13 +94,13 @@ describe('without a demand for consent', () => {
   });
 });
 
-describe('with consent demanded', () => {
+describe('with four-eyes approval', () => {
   before(async () => {
     await stage.addOperator('otto', 'ca-operator');
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
   });
 
-  it('the first call asks, and asks once', async () => {
+  it('the first call creates exactly one request', async () => {
     await assert.rejects(exportBy('anna'), NEEDED);
     await assert.rejects(exportBy('anna'), NEEDED);
     const [request, another] = await listFor('otto');
@@ -111,7 +113,7 @@ describe('with consent demanded', () => {
     assert.equal((await listFor('anna'))[0]?.mayApprove, false);
   });
 
-  it('another operator approves, and who asked does it once', async () => {
+  it('another operator approves, and the requester can act once', async () => {
     const id = (await listFor('otto'))[0]?.id ?? '';
     await assert.rejects(decide('anna', id, 'approve'), /your own request/);
     await decide('otto', id.slice(0, 8), 'approve');
@@ -123,7 +125,7 @@ describe('with consent demanded', () => {
     assert.deepEqual([used?.state, used?.decision?.reason], ['used', 'spoke with Alice']);
   });
 
-  it('two calls at the same time use an approval once', async () => {
+  it('two concurrent calls use an approval only once', async () => {
     const id = (await listFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
     await decide('otto', id, 'approve');
     const asked = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
@@ -131,7 +133,7 @@ describe('with consent demanded', () => {
     assert.deepEqual(ends.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
-  it('a request ends by itself', async () => {
+  it('a request expires', async () => {
     await assert.rejects(exportBy('anna'), NEEDED);
     const waiting = (await listFor('otto')).filter((row) => row.state === 'waiting');
     stage.advance(REQUEST_LIFETIME_MS);
@@ -139,7 +141,7 @@ describe('with consent demanded', () => {
     assert.equal((await listFor('otto')).filter((row) => row.state === 'waiting').length, 0);
   });
 
-  it('the command line says who it is, and nobody ends the demand alone but on the machine itself', async () => {
+  it('the command line must identify its operator, and the requirement can be lifted alone only on the host', async () => {
     await assert.rejects(exportBy('cli'), /--operator NAME/);
     await assert.rejects(approvals.setPolicy({ acts: [] }, stage.by('anna')), NEEDED);
     await approvals.setPolicy({ acts: [] }, stage.by('cli', 'otto has left'));

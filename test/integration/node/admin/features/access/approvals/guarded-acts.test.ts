@@ -1,5 +1,6 @@
 /**
- * Two persons for rules and held mail, rules at a chosen time, and the way back; over a real log.
+ * Four-eyes approval for rules and quarantined messages, scheduled publication, and rollback. With a real log.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -57,7 +58,7 @@ async function approveNewest(): Promise<void> {
 }
 
 describe('rules', () => {
-  it('go back to those of before, and keep a draft', async () => {
+  it('can be rolled back, which keeps the draft', async () => {
     await draft('first');
     await publish();
     await assert.rejects(policy.undo(await now(), stage.by('paul')), /no earlier published rule set/);
@@ -69,7 +70,7 @@ describe('rules', () => {
     assert.deepEqual(await names(), ['first', 'third']);
   });
 
-  it('come into force at their time, once, as they were and in the name of who chose it', async () => {
+  it('are published at the scheduled time, once, unchanged, and in the name of the operator who scheduled them', async () => {
     await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is in the past/);
     await schedule(stage.parts.nowMs() + HOUR_MS);
     await assert.rejects(draft('slipped in'), /scheduled for publication/);
@@ -77,13 +78,13 @@ describe('rules', () => {
     assert.deepEqual(await names(), ['first', 'third']);
     stage.advance(HOUR_MS);
     const { version } = await now();
-    await Promise.all([publishDue(stage.parts), publishDue(stage.parts)]); // As two gateways do.
+    await Promise.all([publishDue(stage.parts), publishDue(stage.parts)]); // As two gateways would.
     assert.deepEqual(await names(), ['third', undefined]);
     const { published, version: then } = await policy.state();
     assert.deepEqual([published?.by, published?.reason, then], ['operator/paul', 'new year', version + 1]);
   });
 
-  it('stay a draft when their time was called off', async () => {
+  it('remain a draft if the schedule is cancelled', async () => {
     await draft('fourth');
     await schedule(stage.parts.nowMs() + HOUR_MS);
     await schedule(null);
@@ -93,17 +94,17 @@ describe('rules', () => {
   });
 });
 
-describe('where two persons have to agree', () => {
+describe('with four-eyes approval', () => {
   before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.by('paul')));
 
-  it('no way puts rules into force alone', async () => {
+  it('no procedure lets one operator publish rules', async () => {
     await assert.rejects(publish(), NEEDED);
     await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
     await assert.rejects(policy.undo(await now(), stage.by('paul')), NEEDED);
     assert.deepEqual(await names(), ['third', 'fourth']);
   });
 
-  it('an approval is for the draft that was looked at', async () => {
+  it('an approval applies only to the draft that was reviewed', async () => {
     await draft('fifth');
     await assert.rejects(publish(), NEEDED);
     await approveNewest();
@@ -121,7 +122,7 @@ describe('where two persons have to agree', () => {
     assert.ok((await approvals.list({ ...viewer, seesAll: true })).every((row) => !row.mayApprove));
   });
 
-  it('no operator lets a gateway in alone while keys need two, but a witness', async () => {
+  it('one operator cannot admit a gateway while key exports need approval, but can admit a witness', async () => {
     for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
     await approvals.setPolicy(
       { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
@@ -135,7 +136,7 @@ describe('where two persons have to agree', () => {
     await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), /the token is made/);
   });
 
-  it('held mails go on with one approval for exactly these, and are sent back without one', async () => {
+  it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
     const done: string[] = [];
     const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
       act: async ({ act, id }) => void done.push(`${act} ${id}`),

@@ -1,6 +1,7 @@
 /**
- * Somebody left: every key that ever opened her mail, in one file that OpenSSL, NSS (Thunderbird) and GnuPG read; with a second
- * person's consent. Over a real log and real keys.
+ * Key recovery for a user who has left: all her decryption keys in one file that OpenSSL, NSS (Thunderbird) and GnuPG
+ * can read, with four-eyes approval. With a real log and real keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -44,15 +45,15 @@ const found = (): Promise<readonly RecoverableKey[]> => certificates.recoverable
 const recover = (keyIds: readonly string[], who = 'anna') =>
   certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.by(who, 'Alice has left'));
 
-describe('keys that opened the mail of somebody', () => {
-  it('are those to decrypt with, retired ones and those of a whole domain too', async () => {
+describe("a user's decryption keys", () => {
+  it('include retired keys and domain keys', async () => {
     await create('smime');
     await create('openpgp');
     const [first] = await found();
     assert.ok(first);
     const retire = { type: 'RetireKey' as const, at: Date.now() };
     await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.by('anna'));
-    await create('smime'); // New ones: there was none left to sign with.
+    await create('smime'); // New keys, because no signing key was left.
     const [office = ''] = (await create('smime', 'office@example.org')).slice(-1);
     await certificates.assign({ id: office, to: 'example.org' }, stage.by('anna'));
     await certificates.unassign({ id: office, to: 'example.org' }, stage.by('anna'));
@@ -72,7 +73,7 @@ describe('keys that opened the mail of somebody', () => {
     );
   });
 
-  it('leave in one file, which OpenSSL, NSS and GnuPG read', async () => {
+  it('are exported in one file that OpenSSL, NSS and GnuPG can read', async () => {
     const keys = await found();
     const { fileName, bytes } = await recover(keys.map(({ keyId }) => keyId));
     assert.equal(fileName, `${ALICE}.zip`);
@@ -97,7 +98,7 @@ describe('keys that opened the mail of somebody', () => {
     }
   });
 
-  it('have public parts that leave together, for a whole domain, as a P7B and a key ring', async () => {
+  it('have public parts that are exported for a whole domain, as a P7B file and a key ring', async () => {
     const { bytes } = await certificates.exportMany({ search: '@example.org', kind: 'own' });
     writeFileSync(path('public.zip'), bytes);
     run('unzip', '-q', 'public.zip');
@@ -110,7 +111,7 @@ describe('keys that opened the mail of somebody', () => {
     );
   });
 
-  it('show in their record when they were made and when they left', async () => {
+  it('show in their history when they were created and exported', async () => {
     const [key] = await found();
     const record = await certificates.get(key?.id ?? '');
     const kinds = record?.history.map(({ kind }) => kind);
@@ -119,14 +120,14 @@ describe('keys that opened the mail of somebody', () => {
     assert.equal(record?.importedAtMs, record?.history.at(-1)?.atMs);
   });
 
-  it('are a PKCS#12 file where there is no OpenPGP key among them; others are refused', async () => {
+  it('are exported as PKCS#12 if none is an OpenPGP key, and unrelated keys are rejected', async () => {
     const keys = await found();
     const smime = keys.filter(({ id }) => id.startsWith('smime/')).map(({ keyId }) => keyId);
     assert.equal((await recover(smime)).fileName, `${ALICE}.p12`);
     await assert.rejects(recover([...smime, 'another']), /Some of these keys were never/);
   });
 
-  it('need a second person where that is demanded, for exactly these', async () => {
+  it('need four-eyes approval, if required, for exactly these keys', async () => {
     const approvals = approvalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);

@@ -1,4 +1,4 @@
-/** OpenPGP keys as people have them: what is imported of them, and what the report says where they cannot serve. */
+/** Unusual real-world OpenPGP keys: what is imported, and what the report says about unusable ones. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
@@ -39,7 +39,7 @@ async function importOne(bytes: Uint8Array): Promise<ImportEntry> {
 const fingerprintOf = (address: string): string =>
   /^fpr:+(\w+):/m.exec(gpg.mustRun(['--with-colons', '--list-keys', address]).toString())?.[1] ?? '';
 
-describe('an import takes', () => {
+describe('an import accepts', () => {
   it('a key ring with fifty keys', async () => {
     const ring: Uint8Array[] = [];
     for (let i = 0; i < 50; i++) {
@@ -55,7 +55,7 @@ describe('an import takes', () => {
     assert.equal(new Set(entries.map(({ id }) => id)).size, 50);
   });
 
-  it('a key without the user id that was revoked', async () => {
+  it('a key, leaving out its revoked user ID', async () => {
     const key = 'kim@now.example';
     gpg.makeKey(key, [...SIGNS, ...ENCRYPTS]);
     const former = 'Kim <kim@before.example>';
@@ -65,7 +65,7 @@ describe('an import takes', () => {
     assert.deepEqual([outcome, note, about?.addresses], ['imported', '', [key]]);
   });
 
-  it('a key of version 6, of a partner and of our own', async () => {
+  it('a version 6 key, external or internal', async () => {
     for (const address of ['six@partner.example', 'six@example.org']) {
       const { privateKey } = await generateKey({
         type: 'curve25519',
@@ -81,8 +81,8 @@ describe('an import takes', () => {
   });
 });
 
-describe('an import says', () => {
-  it('when the last subkey to encrypt to ended; and takes another one that is left', async () => {
+describe('an import reports', () => {
+  it('when the last encryption subkey expired, and uses another one if there is any', async () => {
     const address = 'ed@ended.example';
     const before = ['--faked-system-time', `${Math.floor((Date.now() - 9 * DAY_MS) / 1000)}!`];
     const old = new Gnupg('gpg');
@@ -101,7 +101,7 @@ describe('an import says', () => {
     }
   });
 
-  it('that a key with a subkey for signing in alone cannot be encrypted to', async () => {
+  it('that a key with only an authentication subkey cannot be used for encryption', async () => {
     const address = 'ssh@auth.example';
     gpg.makeKey(address, SIGNS);
     gpg.mustRun(['--quick-add-key', fingerprintOf(address), 'ed25519', 'auth']);
@@ -110,7 +110,7 @@ describe('an import says', () => {
     assert.match(note, /but not for encryption. It has no valid key for encryption/);
   });
 
-  it('that the secret of the primary key is not in the file', async () => {
+  it('that the primary private key is not in the file', async () => {
     const address = 'off@example.org';
     gpg.makeKey(address, [...SIGNS, ...ENCRYPTS]);
     const { outcome, note } = await importOne(gpg.mustRun(['--export-secret-subkeys', address]));

@@ -1,4 +1,4 @@
-/** OpenPGP keys of ours while a gateway of the cluster is not upgraded yet and cannot read that a key has changed: it need not. */
+/** Our OpenPGP keys can be changed while an older gateway in the cluster cannot read the change, because it does not need to. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';

@@ -1,5 +1,6 @@
 /**
- * OpenPGP keys of our people in an operator's hands, over a real log and real keys; GnuPG is the partner, and the owner at home.
+ * Managing users' OpenPGP keys, with a real log and real keys. GnuPG plays both the external user and the key's owner.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -32,7 +33,7 @@ after(async () => {
 const publicKey = async (id: string): Promise<Uint8Array> =>
   (await certificates.export({ id, format: 'openpgp-binary' })).bytes;
 
-/** Validity and key id of each subkey, as the partner's GnuPG sees them. */
+/** The validity and key ID of each subkey, as the external user's GnuPG sees them. */
 const subkeys = (address: string): string[] =>
   partner
     .mustRun(['--with-colons', '--list-keys', address])
@@ -47,8 +48,8 @@ async function importKey(octets: Uint8Array): Promise<ImportEntry> {
   return entries[0]!;
 }
 
-describe('an OpenPGP key of ours', () => {
-  it('is renewed by an operator: one key on the page, with all its secrets in a recovery', async () => {
+describe("a user's OpenPGP key", () => {
+  it('is renewed by an operator, is still listed as one key, and is recovered with all its private keys', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
       stage.by('anna'),
@@ -78,7 +79,7 @@ describe('an OpenPGP key of ours', () => {
     assert.equal(secrets.match(/^:secret sub key packet:/gm)?.length, 2);
   });
 
-  it('has a revocation certificate, which GnuPG takes; the gateway goes on with the key until it revokes it', async () => {
+  it('has a revocation certificate that GnuPG accepts, and stays in use until the gateway revokes it', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
       stage.by('anna'),
@@ -97,8 +98,8 @@ describe('an OpenPGP key of ours', () => {
   });
 });
 
-describe('an OpenPGP key that its owner keeps at home, too', () => {
-  it('is imported again with the subkey that it got there', async () => {
+describe('an OpenPGP key that its owner also keeps elsewhere', () => {
+  it('can be imported again with a subkey that was added there', async () => {
     home.makeKey(PAUL, [
       'Key-Type: EDDSA',
       'Key-Curve: ed25519',
@@ -120,7 +121,7 @@ describe('an OpenPGP key that its owner keeps at home, too', () => {
     assert.equal(home.mustRun(['--decrypt'], mail).toString(), 'x');
   });
 
-  it('is renewed only where the secret of its primary key is', async () => {
+  it('can be renewed only where its primary private key is', async () => {
     const address = 'olga@example.org';
     home.makeKey(address, [
       'Key-Type: EDDSA',

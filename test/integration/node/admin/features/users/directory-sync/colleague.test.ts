@@ -1,5 +1,7 @@
 /**
- * A colleague comes, sends, marries and leaves, and all that an administrator does is to change the directory of the company.
+ * An employee joins, sends mail, changes her name and leaves, while the administrator changes only the company
+ * directory.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -49,7 +51,7 @@ let slapd: Slapd;
 let partner: OpensslPartner;
 let directories: DirectoriesService;
 let requests = 0;
-/** Of one answer with certificates. */
+/** Per response that contains certificates. */
 let certificateBytesMax = Number.POSITIVE_INFINITY;
 let tooLarge = 0;
 
@@ -92,7 +94,7 @@ const hire = (uid: string): void =>
 const staff = (change: string): void =>
   slapd.modify(`dn: cn=Staff,${LDAP_BASE}\nchangetype: modify\n${change}\n`);
 
-/** As somebody at the partner's answers whose program remembers the certificate of her first mail. */
+/** A reply from an external user whose mail client remembers the certificate from her first message. */
 function toHer(subject: string, address: string, sha256: string): string {
   partner.file('nina.der', Buffer.from(fromBase64Url(stage.models.certificates.get(sha256)!.facts.der)));
   partner.run(['x509', '-inform', 'DER', '-in', 'nina.der', '-out', 'nina.pem']);
@@ -106,7 +108,7 @@ async function read(subject: string, address: string, sha256: string): Promise<R
   return Object.fromEntries(mails.map(({ to }, n) => [to, texts[n] ?? '']));
 }
 
-it('comes, sends encrypted mail, marries and leaves, and her successor reads what still comes', async () => {
+it('an employee joins, sends encrypted mail, changes her name and leaves, and her successor reads later mail', async () => {
   hire('omar');
   slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${dnOf('omar')}\n`);
   const settings = directorySchema.parse({
@@ -145,7 +147,7 @@ it('comes, sends encrypted mail, marries and leaves, and her successor reads wha
   assert.match((await read('once more', married, certificate))[omar]!, /the secret plan/);
 });
 
-describe('certificates that the directory has for mail programs', () => {
+describe('mail client certificates in the directory', () => {
   const paula = 'paula@example.org';
   const valid = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
   const made = (address: string, shape: Shape = {}) =>
@@ -160,7 +162,7 @@ describe('certificates that the directory has for mail programs', () => {
     return directories.set({ settings: directorySchema.parse(given) }, by());
   };
   const looked = async () => (await directories.preview({ name: 'Office' })).certificates;
-  /** Null: there is no key to encrypt it to. */
+  /** Null if there is no key to encrypt to. */
   async function arriving(address: string, from = bob): Promise<Buffer | null> {
     const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
     const { mails } = await stage.send(mail, [address], from, from === bob ? 'outside' : 'inside');
@@ -196,7 +198,7 @@ describe('certificates that the directory has for mail programs', () => {
   });
   after(() => program?.remove());
 
-  it('are read only when an operator has asked for it and seen them, for all addresses of the person', async () => {
+  it("are imported only after an operator has enabled and previewed that, for all of the user's addresses", async () => {
     write('paula', [own]);
     assert.equal((await sync()).certificates, null);
     await read(true);
@@ -211,7 +213,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.equal(stage.models.position, position, 'nothing is recorded again');
   });
 
-  it('count no more when they vanish, and again as Outlook writes them', async () => {
+  it('stop being used when they are removed, and are used again in the format that Outlook writes', async () => {
     write('paula', []);
     assert.deepEqual((await sync()).certificates?.gone.first, [paula]);
     assert.equal(await arriving(paula), null);
@@ -231,7 +233,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.match(opened(await arriving(paula)), /the secret plan/);
   });
 
-  it('are not those of the gateway, nor any that cannot serve, and the preview says why', async () => {
+  it("exclude the gateway's own and unusable certificates, and the preview says why", async () => {
     const published = stage.models.people.person(omar)!.smime!.encryption.certificate;
     write('omar', [fromBase64Url(stage.models.certificates.get(published)!.facts.der)]);
     write('quinn', [
@@ -254,7 +256,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.match(opened(await arriving(paula)), /the secret plan/);
   });
 
-  it('say nothing about anybody else whom they name, and sign nothing that is believed', async () => {
+  it('do not apply to other addresses that they name, and are not trusted for signatures', async () => {
     const [rosa, carl] = ['rosa@example.org', 'carl@partner.example'];
     const { certificate, key } = made(rosa, {
       mail: [rosa, omar, carl],
@@ -283,7 +285,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.equal(await arriving(rosa), null, 'the word of an operator counts at once');
   });
 
-  it('are read in parts where one answer cannot hold them, and an operator is asked before many vanish', async () => {
+  it('are read in batches if one response cannot hold them, and a mass removal needs confirmation', async () => {
     const uids = ['rosa', 'sam', '_tim'];
     for (const uid of uids) write(uid, [derOf(`${uid}@example.org`)]);
     certificateBytesMax = 5000;
@@ -297,7 +299,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.equal(await arriving('sam@example.org'), null);
   });
 
-  it('count no more when an operator distrusts their authority', async () => {
+  it('stop being used when an operator distrusts their CA', async () => {
     const issuer = root({ ...valid, name: 'Outer gateway' });
     write('sam', [derOf('sam@example.org', { issuer })]);
     await stage.importCertificate(issuer.certificate.der);
@@ -306,7 +308,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.deepEqual((await sync()).certificates?.gone.first, ['sam@example.org']);
   });
 
-  describe('and whose they are', () => {
+  describe('and their owners', () => {
     const change = (uid: string, lines: string): void =>
       slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\n${lines}\n`);
     const enter = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
@@ -319,7 +321,7 @@ describe('certificates that the directory has for mail programs', () => {
         ].join('\n'),
       );
 
-    it('stay with a member of a group at every moment while her main address changes', async () => {
+    it('stay with a group member throughout a change of her primary address', async () => {
       const [before, later] = ['ute@example.org', 'ute.falk@example.org'];
       enter('ute', [before], derOf(before));
       staff(`add: member\nmember: ${dnOf('ute')}`);
@@ -338,7 +340,7 @@ describe('certificates that the directory has for mail programs', () => {
       assert.ok(await arriving(later));
     });
 
-    it('are not used for a colleague who has the address of a team in common with their owner', async () => {
+    it('are not used for a colleague who shares a team address with their owner', async () => {
       const [team, vera] = ['desk@example.org', 'vera@example.org'];
       enter('vera', [team, vera]);
       enter('trainee', [team], derOf(team));
@@ -349,7 +351,7 @@ describe('certificates that the directory has for mail programs', () => {
       assert.equal(await arriving(vera), null);
     });
 
-    it('are not used for a colleague whose address looks like that of their owner with a tag', async () => {
+    it("are not used for a colleague whose address looks like their owner's with a tag", async () => {
       const mark = { type: 'ChooseTagMark', target: 'example.org', mark: '-', at: Date.now() } as const;
       await execute(stage.gateway.ports.ledger, reachDecider, reachStream('example.org'), mark, meta());
       const marie = 'paula-marie@example.org';
@@ -364,7 +366,7 @@ describe('certificates that the directory has for mail programs', () => {
       assert.throws(() => opened(hers));
     });
 
-    it('are not exported as those of partners whom they name', async () => {
+    it('are not exported as certificates of the external users that they name', async () => {
       const dora = 'dora@partner.example';
       enter('wim', ['wim@example.org'], derOf(dora, { mail: ['wim@example.org', dora] }));
       await sync(true);
@@ -375,7 +377,7 @@ describe('certificates that the directory has for mail programs', () => {
       );
     });
 
-    it('do not hide the certificate of a partner who is a contact there, when it comes with his mail', async () => {
+    it('do not hide the certificate that a directory contact sends with his own mail', async () => {
       const { models, gateway, refresh } = stage;
       const address = 'xaver@partner.example';
       const { certificate } = made(address);
@@ -402,7 +404,7 @@ describe('certificates that the directory has for mail programs', () => {
       assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
     });
 
-    it('give nobody the seat and the keys of a colleague whose entry he names in his own', async () => {
+    it('do not give a user the seat and keys of a colleague whose entry he refers to in his own', async () => {
       const { models } = stage;
       const text = (value: string): Uint8Array[] => [Buffer.from(value)];
       const entries: DirectoryEntry[] = [
@@ -427,7 +429,7 @@ describe('certificates that the directory has for mail programs', () => {
     });
   });
 
-  it('count no more when they are not asked for, or the directory is disconnected', async () => {
+  it('stop being used when the import is turned off or the directory is disconnected', async () => {
     await read(false);
     assert.ok((await sync(true)).certificates?.gone.first.includes(paula));
     assert.equal(await arriving(paula), null);

@@ -1,5 +1,6 @@
 /**
- * Directories that the gateway reads by itself, with OpenLDAP on the other side.
+ * Directory synchronisation against OpenLDAP.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -84,8 +85,8 @@ after(async () => {
   await slapd?.stop();
 });
 
-describe('a directory of the company', () => {
-  it('is tried, with a cause for each way in which it can fail', async () => {
+describe('a company directory', () => {
+  it('can be tested, with a specific cause for each kind of failure', async () => {
     const finding = async (over: object) => {
       const { servers } = await directories.test({ settings: { ...settings(), ...over } });
       return servers.map((server) => server.finding);
@@ -102,7 +103,7 @@ describe('a directory of the company', () => {
     assert.deepEqual(await finding({ peopleFilter: '(uid=nobody)' }), ['nobody']);
   });
 
-  it('says which servers it refers to are not asked, and sends no password there without a word', async () => {
+  it('reports referrals that are not followed, and never sends a password to them silently', async () => {
     const reference = `ref: ldap://127.0.0.1:1/${LDAP_BASE}??sub`;
     const classes = 'objectClass: referral\nobjectClass: extensibleObject';
     slapd.add(`dn: ou=Berlin,${LDAP_BASE}\n${classes}\nou: Berlin\n${reference}\n`);
@@ -117,7 +118,7 @@ describe('a directory of the company', () => {
     await assert.rejects(again, /Enter the user's password/);
   });
 
-  it('changes nobody before an operator has seen what it changes', async () => {
+  it('changes no user before an operator has previewed the changes', async () => {
     await directories.set({ settings: settings() }, stage.by('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
     assert.deepEqual([isStarted, people.size, seats?.given.count], [false, STAFF + 1, STAFF]);
@@ -156,7 +157,7 @@ describe('a directory of the company', () => {
     assert.equal(await headNow(), before);
   });
 
-  it('retires who leaves the group, brings the same person back, and leaves operators theirs', async () => {
+  it('retires a user who leaves the group, restores the same user later, and keeps seats that operators assigned', async () => {
     await usersService(stage.parts).enroll({ address: 'guest@example.org', name: 'Guest' }, stage.by('uwe'));
     changeMember('add', 'guest');
     changeMember('delete', 'p0');
@@ -172,7 +173,7 @@ describe('a directory of the company', () => {
     assert.equal(personAt('p0@example.org'), null, 'the word of the operator counts');
   });
 
-  it('knows the same person under another name and address', async () => {
+  it('recognises a user after a change of name and address', async () => {
     const changes = [
       'replace: mail\nmail: ann.new@example.org',
       'replace: displayName\ndisplayName: Ann New',
@@ -185,7 +186,7 @@ describe('a directory of the company', () => {
     assert.deepEqual([...stage.parts.models.people.formerAddresses()], ['p1@example.org']);
   });
 
-  it('takes nobody for the one who had the address before, and leaves an operator theirs', async () => {
+  it('does not confuse a user with the previous owner of the address, and keeps seats that operators assigned', async () => {
     await usersService(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
     const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
     for (const [uid, to] of Object.entries(moves))
@@ -201,7 +202,7 @@ describe('a directory of the company', () => {
     assert.equal(await headNow(), before);
   });
 
-  it('halts when many would vanish, until an operator lets it', async () => {
+  it('halts if many users would be removed, until an operator confirms', async () => {
     for (let n = 2; n < 12; n++) slapd.modify(`dn: ${dnOf(`p${n}`)}\nchangetype: delete\n`);
     stage.advance(HOUR_MS);
     await look();
@@ -215,7 +216,7 @@ describe('a directory of the company', () => {
     assert.equal((await directories.list())[0]?.condition.kind, 'well');
   });
 
-  it('is read at once when its connection has changed', async () => {
+  it('is synchronised at once when its connection settings change', async () => {
     await look();
     const { questions } = network;
     await look();
@@ -227,7 +228,7 @@ describe('a directory of the company', () => {
     await look();
   });
 
-  it('is silent without a loss, and tried again after pauses that grow', async () => {
+  it('loses no data during an outage, and is retried with back-off', async () => {
     network.isUp = false;
     const before = await headNow();
     const tries: number[] = [];
@@ -261,7 +262,7 @@ describe('a directory of the company', () => {
     assert.equal(await condition(), 'well');
   });
 
-  it('keeps people apart who have an address in common', async () => {
+  it('keeps users who share an address separate', async () => {
     for (const uid of ['p20', 'p21', 'p22']) {
       const mails = ['info', uid].map((name) => `mail: ${name}@example.org`).join('\n');
       slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
@@ -271,7 +272,7 @@ describe('a directory of the company', () => {
   });
 });
 
-describe('files beside a directory', () => {
+describe('imported files alongside a directory', () => {
   const importing = (text: string, list = '') =>
     files.import(
       { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
@@ -281,7 +282,7 @@ describe('files beside a directory', () => {
   const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);
   const groupsFile = `Group;Member\n${members.join('')}`;
 
-  it('get a list of their own, so that neither undoes the other', async () => {
+  it('get their own list, so that neither overwrites the other', async () => {
     const { list } = await importing('Mail;Groups\np23@example.org;Board\n');
     assert.equal(list, 'people of files');
     await assert.rejects(importing(groupsFile, 'groups'), /The directory Office maintains the list groups/);
@@ -291,7 +292,7 @@ describe('files beside a directory', () => {
     assert.deepEqual(groupsOf('p23@example.org'), ['Board', 'Mail', 'Team']);
   });
 
-  it('give the groups once the directory has lost its own, and no reading stops for them', async () => {
+  it('supply the groups once the directory has none, and do not halt a synchronisation', async () => {
     for (const name of ['Team', 'Mail'])
       slapd.modify(`dn: cn=${name},ou=Groups,${LDAP_BASE}\nchangetype: delete\n`);
     await assert.rejects(sync(), /group Mail: \d+ → 0/);

@@ -1,5 +1,6 @@
 /**
- * Nobody falls out of a group, or keeps or loses a seat, by the way in which a directory is built: OpenLDAP on the other side.
+ * The structure of a directory never drops a user from a group, or wrongly keeps or removes a seat. Against OpenLDAP.
+ *
  * @story
  */
 
@@ -32,7 +33,7 @@ const GROUPS = `ou=Groups,${LDAP_BASE}`;
 const userOf = (name: string) => ({ dn: `cn=${name},${LDAP_BASE}`, password: 'secret' });
 const CONFIG = [
   'include /etc/ldap/schema/nis.schema',
-  // As Active Directory, the overlay for passwords, and 389 Directory Server have them.
+  // As in Active Directory, the password policy overlay and 389 Directory Server.
   "attributetype ( 1.2.840.113556.1.4.159 NAME 'accountExpires' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 )",
   "attributetype ( 1.3.6.1.4.1.42.2.27.8.1.17 NAME 'pwdAccountLockedTime' SYNTAX 1.3.6.1.4.1.1466.115.121.1.24 )",
   "attributetype ( 2.16.840.1.113730.3.1.610 NAME 'nsAccountLock' SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 )",
@@ -71,7 +72,7 @@ async function connect(over: object = {}) {
   return sync(true);
 }
 const groupsOf = (uid: string) => stage.parts.models.directory.about([`${uid}@example.org`]).groups;
-/** As a reading has recorded them, and as the directory says when a mail needs it. */
+/** Checks both the synchronised groups and those from an on-demand lookup. */
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
   const asked = await lookUpUsers(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
@@ -100,25 +101,25 @@ after(async () => {
   await slapd?.stop();
 });
 
-describe('groups outside the place of the people', () => {
-  it('count beside those below it', async () => {
+describe('groups outside the user search base', () => {
+  it('count in addition to those below it', async () => {
     await connect();
     await assertGroups('jo', ['Local', 'Mid', 'Top']);
   });
 
-  it('bring nobody into a group by the name that they have in common with another one', async () => {
+  it('add no members through a name that they share with another group', async () => {
     slapd.add(group(`cn=Local,${GROUPS}`, dnOf('kim')) + group(`cn=Paris,${GROUPS}`, `cn=Local,${GROUPS}`));
     await sync();
     await assertGroups('jo', ['Local', 'Mid', 'Top']);
     assert.ok(groupsOf('kim').includes('Paris'));
   });
 
-  it('are not given up for a limit of the server', async () => {
+  it('are not dropped because of a server limit', async () => {
     await assert.rejects(connect({ user: userOf('limited') }), /groups of all dc=partner.*size limit/);
     assert.deepEqual(groupsOf('jo'), ['Local', 'Mid', 'Top']);
   });
 
-  it('are done without for a user who cannot get there', async () => {
+  it('are skipped if the bind user has no access to them', async () => {
     for (const user of ['narrow', 'refused'].map(userOf)) {
       await connect({ user });
       await assertGroups('jo', ['Local'], user);
@@ -126,7 +127,7 @@ describe('groups outside the place of the people', () => {
   });
 });
 
-it('the primary group of an account of Unix counts, with those above it', async () => {
+it('the primary group of a Unix account counts, with its parent groups', async () => {
   const unix = `cn=Unix,${GROUPS}`;
   slapd.add(
     person('lee', 'gidNumber: 700') +
@@ -137,7 +138,7 @@ it('the primary group of an account of Unix counts, with those above it', async 
   await assertGroups('lee', ['Lab', 'Unix']);
 });
 
-it('an account that has expired or is locked for good has no seat', async () => {
+it('an expired or permanently locked account has no seat', async () => {
   const soonMs = stage.parts.nowMs() + 2 * DAY_MS;
   const states = {
     off1: 'accountExpires: 132223104000000000', // 2020
@@ -165,7 +166,7 @@ it('an account that has expired or is locked for good has no seat', async () => 
   assert.deepEqual(uids((await sync()).seats?.retired.first), ['soon1', 'soon2']);
 });
 
-describe('seats by a file of groups', () => {
+describe('seats assigned by a group file', () => {
   async function importing(name: string, ...uids: readonly string[]): Promise<void> {
     const parts = { ...stage.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
@@ -181,7 +182,7 @@ describe('seats by a file of groups', () => {
     assert.deepEqual([seats?.renamed.count, seats?.retired.count, groupsOf(names[0]!)], [1, 0, ['Filed']]);
   }
 
-  it('stay with somebody who gets another address, and so do the groups, until the file says otherwise', async () => {
+  it('follow a user to a new address, as do the groups, until the file says otherwise', async () => {
     slapd.add(person('ann') + person('bea'));
     await importing('Filed', 'ann', 'bea');
     await connect({ groupsFilter: '(cn=none)', groupsList: 'filed', seats: { groups: ['Filed'] } });
@@ -196,13 +197,13 @@ describe('seats by a file of groups', () => {
     );
   });
 
-  it('are not taken without a word when the file calls the group otherwise', async () => {
+  it('are not silently removed when the file renames the group', async () => {
     await importing('Renamed', 'ann.berg');
     await assert.rejects(sync(), /group Filed: 1 → 0/);
   });
 });
 
-it('a small group with seats halts the reading when it is not found any more, not when its people leave', async () => {
+it('a small group with seats halts the synchronisation when it disappears, but not when its members leave', async () => {
   const [mail, renamed] = [`cn=Mail,${STAFF}`, `cn=Post,${STAFF}`];
   slapd.add(group(mail, dnOf('jo'), dnOf('kim')));
   await connect({ seats: { groups: ['Mail', 'Never there'] } });
@@ -235,7 +236,7 @@ describe('former addresses', () => {
       },
       stage.by('uwe'),
     );
-  /** Those of them whose mail goes to a deputy. */
+  /** Those whose mail goes to a delegate. */
   async function passedOn(...names: readonly string[]): Promise<string[]> {
     const question = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
     const ruling = { isOurs: () => true } as unknown as PolicyScope;
@@ -246,7 +247,7 @@ describe('former addresses', () => {
     return names.filter((_, n) => found[n] !== undefined);
   }
 
-  it('keep groups and attributes, also without a seat, until somebody else gets them', async () => {
+  it('keep their groups and attributes, even without a seat, until they are reassigned', async () => {
     slapd.add(person('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, dnOf('hal')));
     await connect();
     for (const name of ['hal.b', 'hal.c']) {
@@ -264,7 +265,7 @@ describe('former addresses', () => {
     assert.deepEqual(groupsOf('hal'), [], 'it does not fall back to the one before');
   });
 
-  it('lead to the deputy, also of somebody who is deleted, until somebody else gets them', async () => {
+  it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
     const all = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
     slapd.add(person('eva').replace('mail: eva@', 'mail: eva.first@'));
     await sync();

@@ -1,4 +1,4 @@
-/** What an operator is told of a directory after a reading by hand, with OpenLDAP on the other side. */
+/** The directory status that an operator sees after a manual synchronisation, against OpenLDAP. */
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
@@ -58,7 +58,7 @@ after(async () => {
   await slapd?.stop();
 });
 
-it('a rule that nobody would meet is to be changed first, not confirmed away', async () => {
+it('a rule that would match no user must be changed first, and cannot be overridden', async () => {
   const when = { group: { of: 'sender', is: 'Board' } };
   const passes = [{ actions: [{ do: 'sign' }] }];
   const rules = [
@@ -82,7 +82,7 @@ it('a rule that nobody would meet is to be changed first, not confirmed away', a
   assert.deepEqual(concerns(), []);
 });
 
-it('silence warns at once, and ends a minute after the directory is back', async () => {
+it('an outage raises a warning at once, which clears a minute after the directory is back', async () => {
   await look();
   isUp = false;
   await assert.rejects(sync(), /did not respond/);
@@ -93,7 +93,7 @@ it('silence warns at once, and ends a minute after the directory is back', async
   assert.deepEqual(concerns(), []);
 });
 
-it('members in doubt of an hourly reading are counted while there are some', async () => {
+it('ambiguous members from an hourly synchronisation are counted while there are any', async () => {
   const member = `member: cn=Board,ou=Services,${LDAP_BASE}`;
   slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
   stage.advance(3_600_000);

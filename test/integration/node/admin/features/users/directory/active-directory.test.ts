@@ -1,5 +1,6 @@
 /**
- * A domain of Active Directory as companies have it: Samba on the other side.
+ * A realistic Active Directory domain, served by Samba.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -42,12 +43,12 @@ import { type RealParts, realParts } from '../../../../../../support/node/admin/
 import { DAY, person, root } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const STAFF = `OU=Staff,${AD_BASE}`;
-const MEMBERS = 350; // Asked for by 100, as Active Directory gives 1,500 at once.
+const MEMBERS = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.
 const ALICE = 'alice@example.org';
 const FOREIGN = 'S-1-5-21-1-2-3-1105';
 
 const entry = (dn: string, ...lines: string[]): string => `dn: ${dn}\n${lines.join('\n')}\n\n`;
-/** As `unicodePwd` is written. */
+/** The encoding of `unicodePwd`. */
 const password = (text: string): string =>
   `unicodePwd:: ${Buffer.from(`"${text}"`, 'utf16le').toString('base64')}`;
 const user = (rdn: string, account: string, ...lines: string[]): string =>
@@ -60,7 +61,7 @@ const group = (rdn: string, account: string, ...members: string[]): string =>
   );
 
 const addresses = (...all: string[]): string[] => all.map((one) => `proxyAddresses: ${one}`);
-/** Somebody else has given Alice a certificate. */
+/** Another CA has issued a certificate to Alice. */
 const valid = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
 const OTHER = Buffer.from(
   person(root({ name: 'Company CA', ...valid }), {
@@ -136,8 +137,8 @@ async function taken(over: Partial<ServerRequest> = {}): Promise<ImportPreview> 
   return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.by('uwe'));
 }
 
-describe('a domain of Active Directory', () => {
-  it('gives people by their main address, with all others and the primary group, and no computers', async () => {
+describe('an Active Directory domain', () => {
+  it('yields users by primary address, with their aliases and primary group, and no computers', async () => {
     const { added, problems } = await taken();
     assert.deepEqual(problems.first, []);
     assert.deepEqual(added.first.toSorted(), [
@@ -154,7 +155,7 @@ describe('a domain of Active Directory', () => {
       });
   });
 
-  it('gives groups in groups, and tells who is in one from another forest until that is read, too', async () => {
+  it('yields nested groups, and reports members from another forest until that is read too', async () => {
     const groups = { what: 'groups', base: STAFF } as const;
     const { problems } = await taken(groups);
     assert.deepEqual(
@@ -170,12 +171,12 @@ describe('a domain of Active Directory', () => {
     assert.deepEqual((await directory.about({ address: 'ana@forest.example' })).groups, ['House']);
   });
 
-  it('takes the name to sign in with for an address only when it is told to', async () => {
+  it('treats the sign-in name as an address only if configured to', async () => {
     const { added, gone } = await taken({ columns: ['userPrincipalName'] });
     assert.deepEqual([added.first, gone.count], [['login@ad.example'], 0]);
   });
 
-  it('has all members of a group that it gives in parts, and finds those of groups in groups', async () => {
+  it('yields all members of a group that is returned in ranges, including nested members', async () => {
     const limits = { timeoutMs: 20_000, bytesMax: 10_000_000, entriesMax: 1000 };
     const { server, authority, user } = asked();
     const common = {
@@ -199,12 +200,12 @@ describe('a domain of Active Directory', () => {
     assert.equal(inside.kind === 'ok' && inside.entries.length, 1, JSON.stringify(inside));
   });
 
-  it('is read by its global catalogue, and by StartTLS', async () => {
+  it('can be read through its global catalogue, and with StartTLS', async () => {
     for (const over of [{ server: samba.globalCatalogue }, { server: samba.url, startTls: true }])
       assert.ok((await directory.read(asked(over))).file.length > 0);
   });
 
-  it('says in words why it lets nobody in', async () => {
+  it('explains why a bind is rejected', async () => {
     const refused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
       assert.rejects(directory.read(asked(over)), { message });
     await refused({ server: samba.url }, /TLS: use ldaps/);
@@ -215,9 +216,9 @@ describe('a domain of Active Directory', () => {
   });
 });
 
-/** Samba has no Exchange, which has attributes of its own. */
-describe('mailboxes of Exchange', () => {
-  it('are people and what several of them write from, but no rooms, nor those of Exchange itself', async () => {
+/** Samba lacks Exchange and its attributes. */
+describe('Exchange mailboxes', () => {
+  it('include users and shared mailboxes, but not rooms or system mailboxes', async () => {
     const kinds = { jo: '1', info: '34359738368', room: '16', beamer: '17179869184', health: '549755813888' };
     const entries = Object.entries(kinds).map(([name, kind]) => {
       const attributes = { mail: `${name}@ad.example`, msexchrecipienttypedetails: kind };
@@ -234,9 +235,9 @@ describe('mailboxes of Exchange', () => {
   });
 });
 
-describe('certificates of our people in Active Directory', () => {
+describe("users' certificates in Active Directory", () => {
   const keys = { openToken: async () => Buffer.from(AD_ADMIN.password) };
-  /** As a gateway or Outlook finds them. */
+  /** As a gateway or Outlook would find them. */
   async function found(): Promise<number[]> {
     const { server, authority } = asked();
     const user = { dn: AD_ADMIN.dn, password: 'token' };
@@ -256,7 +257,7 @@ describe('certificates of our people in Active Directory', () => {
   const counts = ({ added, removed, refused }: CertificatesPreview) =>
     [added, removed, refused].map(({ count }) => count);
 
-  it('are shown, written once, and found there; those of others stay', async () => {
+  it('are previewed, written once and found there, and other certificates are kept', async () => {
     await certificatesService(stage.parts).createKeys(
       { address: ALICE, technology: 'smime' },
       stage.by('uwe'),
@@ -276,14 +277,14 @@ describe('certificates of our people in Active Directory', () => {
     );
   });
 
-  it('are also written where Outlook looks first, with those above them', async () => {
+  it('are also written to the attribute that Outlook prefers, with their chain', async () => {
     const both = { ...request(), alsoSmime: true };
     assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [1, 0, 0]);
     assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [0, 0, 0]);
     assert.ok((await found())[1]! > 2);
   });
 
-  it('are written at each reading of a connected directory, and never read back as her own', async () => {
+  it('are written at each synchronisation, and never read back as mail client certificates', async () => {
     const { models } = stage.parts;
     const fetch = { searchDirectory: search, changeDirectory: change };
     const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
@@ -308,7 +309,7 @@ describe('certificates of our people in Active Directory', () => {
     assert.deepEqual(models.clientCertificates.of(ALICE, models.directory), [readCertificate(OTHER).sha256]);
   });
 
-  it('are removed when they have ended', async () => {
+  it('are removed when they have expired', async () => {
     stage.advance(5 * 365 * DAY);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 1, 0]);
     assert.deepEqual(await found(), [1, 0]);

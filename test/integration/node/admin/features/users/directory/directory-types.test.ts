@@ -1,5 +1,6 @@
 /**
- * The directory of people over a real ledger: imports, what they change, and what rules are told.
+ * The user directory with a real ledger: imports, their effects, and what the rules see.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -43,8 +44,8 @@ const groupsOf = async (address: string) => (await directory.about({ address }))
 const staff = (department: string, who = 'jo') =>
   `mail;department;memberOf\n${who}@example.org;${department};${department} team\n${Array.from({ length: 20 }, (_, n) => `p${n}@example.org;IT;IT team`).join('\n')}\n`;
 
-describe('the directory of people', () => {
-  it('shows what a file changes, and changes nothing before it is imported', async () => {
+describe('the user directory', () => {
+  it('previews the changes of a file, and makes none until it is imported', async () => {
     const preview = await directory.preview(request(staff('HR')));
     assert.deepEqual([preview.added.count, preview.size, preview.mustConfirm], [21, 21, false]);
     assert.deepEqual(await directory.about({ address: 'jo@example.org' }), { attributes: {}, groups: [] });
@@ -56,7 +57,7 @@ describe('the directory of people', () => {
     assert.deepEqual(await groupsOf('jo+news@example.org'), ['HR team'], 'a tag leads to the same person');
   });
 
-  it('adds groups in groups from a second file, ends circles, and tells them', async () => {
+  it('adds nested groups from a second file, and breaks and reports cycles', async () => {
     const groups = 'Group,Member\nBoard,HR team\nEverybody,Board\nBoard,Everybody\nBoard,ceo@example.org\n';
     assert.deepEqual((await take(groups)).circles, [['Board', 'Everybody']]);
     assert.deepEqual(await groupsOf('jo@example.org'), ['Board', 'Everybody', 'HR team']);
@@ -70,7 +71,7 @@ describe('the directory of people', () => {
     );
   });
 
-  it('tells who moves, and which rule in force would have nobody any more', async () => {
+  it('reports which users move, and which published rule would no longer match anyone', async () => {
     const book = {
       version: 1 as const,
       commands: {},
@@ -96,7 +97,7 @@ describe('the directory of people', () => {
     assert.match(idleRules.join(), /Staff matters.*HR team/);
   });
 
-  it('asks again before many people lose something, and keeps others where that is asked for', async () => {
+  it('requires confirmation before many users lose data, and keeps other entries on request', async () => {
     const few = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
     await assert.rejects(take(few), /more than 10%/);
     assert.equal((await take(few, { isPartial: true })).gone.count, 0);
@@ -105,7 +106,7 @@ describe('the directory of people', () => {
     assert.deepEqual(await groupsOf('p1@example.org'), []);
   });
 
-  it('records nothing for the same file again, and one batch for 20,000 people', async () => {
+  it('records nothing for the same file again, and one batch for 20,000 users', async () => {
     const many = `mail,department,title,memberOf\n${Array.from(
       { length: 20_000 },
       (_, n) =>
@@ -118,19 +119,19 @@ describe('the directory of people', () => {
     assert.equal((await stage.parts.ledger.head()).position, position);
   });
 
-  it('counts seats, and knows their limit', async () => {
+  it('counts seats against their limit', async () => {
     await directory.limitSeats({ limit: 5 }, stage.by('uwe'));
     assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
   });
 
-  it('forgets a list that is removed', async () => {
+  it('forgets a removed list', async () => {
     await directory.remove({ list: 'partners' }, stage.by('uwe'));
     assert.deepEqual(await groupsOf('partner.1@partner.example'), []);
   });
 });
 
-describe('people of a directory server', () => {
-  const PEOPLE = 1200; // More than a server gives at once.
+describe('users from an LDAP server', () => {
+  const PEOPLE = 1200; // More than a server returns at once.
   const ou = (name: string): string =>
     `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
   const person = (uid: string, ...more: string[]): string => {
@@ -147,7 +148,7 @@ describe('people of a directory server', () => {
       '\n',
     ].join('\n');
 
-  it('are read with their groups, and groups in groups; who has no address is left out', async () => {
+  it('are read with their groups, including nested ones, and entries without an address are skipped', async () => {
     const slapd = await startSlapd();
     try {
       const others = Array.from({ length: PEOPLE }, (_, n) => person(`p${n}`, `mail: p${n}@staff.example`));
