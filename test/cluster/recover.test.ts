@@ -40,7 +40,7 @@ async function calledOff(asked: readonly string[]): Promise<void> {
   const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
   assert.match(none.error, /No recovery is in progress on this gateway/);
   await succeeds(cli(first.settingsFile, ...asked));
-  await cluster.settled(first, ({ reason }) => /tried again: A voter needs etcd/.test(reason));
+  await cluster.settled(first, ({ reason }) => /retrying after an error: A voter needs etcd/.test(reason));
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
   await cluster.settled(
