@@ -204,7 +204,7 @@ describe('the API of this gateway', () => {
     });
     assert.deepEqual(await served.json(), await json(run('api', 'describe')));
     await good(run('tokens', 'revoke', id, '--reason', 'done'));
-    await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Make a token/);
+    await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Create a token/);
     assert.match(await good(run('tokens')), /staff-\w+ +cli +people .* revoked/);
     assert.ok(!gateway.output().includes(token));
   });
