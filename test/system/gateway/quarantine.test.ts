@@ -114,7 +114,7 @@ describe('a message that waits for a key', () => {
     assert.deepEqual([arrivals('waits', eva), arrivals('waits', fred), arrivals('waits', byHand)], [1, 1, 0]);
   });
 
-  it('and one that waits for a decision is released when an administrator says so', async () => {
+  it('can be deleted by an administrator while it still waits', async () => {
     const [row] = await held();
     await gateway.admin.change('queue.drop', { holdId: row?.holdId, reason: 'test' });
     await heldCount(0);
