@@ -57,7 +57,7 @@ function settingsOf(ca: MailAuthority, openPgpKey: string): Setting[] {
       rules: PASS_THROUGH,
       measures: [
         { id: 'P1', text: 'pass-through, connections kept', ...out },
-        { id: 'P2', text: 'pass-through, a connection per mail', ...out, keepConnections: false },
+        { id: 'P2', text: 'pass-through, a connection per message', ...out, keepConnections: false },
       ],
     },
     {
@@ -112,7 +112,7 @@ export async function benchAgainst(name: string): Promise<BenchRow[]> {
       for (const gateway of gateways) await furnish?.(gateway);
       for (const measure of measures) {
         const rounds = await roundsOf(measure, sink, gateways);
-        rows.push(rowOf(measure.id, `${measure.text}, against commit ${commit}`, 'mails/s', rounds));
+        rows.push(rowOf(measure.id, `${measure.text}, against commit ${commit}`, 'messages/s', rounds));
       }
       await removeGateways();
     }

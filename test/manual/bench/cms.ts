@@ -105,7 +105,7 @@ async function againstLimit(who: Identity, bits: number): Promise<BenchRow> {
   const pairs: (readonly [number, number])[] = [];
   for (let i = 0; i < ROUNDS; i++) pairs.push(await sideBySide(kernel, limit));
   const measure = `CMS sign + encrypt of 10 KB, RSA-${bits}, of the core's signing limit`;
-  return rowOf('P7', measure, 'mails/s', roundsOf(pairs));
+  return rowOf('P7', measure, 'messages/s', roundsOf(pairs));
 }
 
 /** The combined messages per second of `count` threads. */
@@ -135,7 +135,7 @@ export async function bench(): Promise<BenchRow[]> {
     for (let i = 0; i < ROUNDS; i++) pairs.push([await threads(rsa2048, 2), await threads(rsa2048, 1)]);
     return [
       ...rows,
-      rowOf('P8', 'CMS sign + encrypt of 10 KB, two threads against one', 'mails/s', roundsOf(pairs)),
+      rowOf('P8', 'CMS sign + encrypt of 10 KB, two threads against one', 'messages/s', roundsOf(pairs)),
     ];
   } finally {
     rmSync(folder, { recursive: true, force: true });

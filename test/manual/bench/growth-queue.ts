@@ -22,7 +22,7 @@ async function measured(stands: ReadonlyMap<number, Stand>): Promise<BenchRow[]>
     const costs = [...stands].map(
       async ([waiting, stand]) => [waiting, await mailCost(`${waiting} waiting`, stand, steady)] as const,
     );
-    return [slopeRow('waiting mails', new Map(await Promise.all(costs)))];
+    return [slopeRow('queued messages', new Map(await Promise.all(costs)))];
   }
   return onStand(async (stand) => {
     await stand.gateway.stop();

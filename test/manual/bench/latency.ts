@@ -106,11 +106,11 @@ async function passThrough(): Promise<BenchRow[]> {
     const slow = await rounds(stage, 50);
     const p99 = (key: keyof Times) => fast.map((times) => quantile(times[key], 0.99));
     return [
-      figureOf('P11', 'p99 of ack, pass-through at 150 mails/s', 'ms', p99('ack')),
-      figureOf('P11', 'p99 of delivery, pass-through at 150 mails/s', 'ms', p99('delivery')),
+      figureOf('P11', 'p99 of ack, pass-through at 150 messages/s', 'ms', p99('ack')),
+      figureOf('P11', 'p99 of delivery, pass-through at 150 messages/s', 'ms', p99('delivery')),
       figureOf(
         'P12',
-        'p50 of ack at 50 mails/s',
+        'p50 of ack at 50 messages/s',
         'ms',
         slow.map((times) => quantile(times.ack, 0.5)),
       ),
@@ -133,7 +133,7 @@ async function protectedMail(): Promise<BenchRow[]> {
     await paced(stage, 100, WARM_UP_MS);
     const times = await rounds(stage, 100);
     const p99 = times.map((t) => quantile(t.delivery, 0.99));
-    return [figureOf('P11', 'p99 of delivery, S/MIME at 100 mails/s (RSA-3072)', 'ms', p99)];
+    return [figureOf('P11', 'p99 of delivery, S/MIME at 100 messages/s (RSA-3072)', 'ms', p99)];
   } finally {
     await gateway.remove();
     await catcher.close();

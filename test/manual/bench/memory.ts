@@ -80,9 +80,12 @@ export async function bench(): Promise<BenchRow[]> {
     const above = new Map([...eight].map(([name, peak]) => [name, peak - (idle.get(name) ?? 0)]));
     const [most, mb] = largest(above);
     return [
-      figureOf('P13', `peak above idle, ${AT_ONCE} mails of 50 MB at once, largest process (${most})`, 'MB', [
-        mb,
-      ]),
+      figureOf(
+        'P13',
+        `peak above idle, ${AT_ONCE} messages of 50 MB at once, largest process (${most})`,
+        'MB',
+        [mb],
+      ),
       rowOf('P13', 'peak of a mail of 100 MB against one of 50 MB', 'MB', [
         { product: one100, anchor: one50 },
       ]),

@@ -28,7 +28,7 @@ export async function bench(): Promise<BenchRow[]> {
       () => side(filter.port, MAILS_OF_FILTER),
     ]);
     const pairs = rounds.map((values) => ({ product: values[0]!, anchor: values[1]! }));
-    return [rowOf('P5', 'OpenPGP sign + encrypt, against Postfix + `gpg`', 'mails/s', pairs)];
+    return [rowOf('P5', 'OpenPGP sign + encrypt, against Postfix + `gpg`', 'messages/s', pairs)];
   } finally {
     for (const stop of toStop) await stop();
   }

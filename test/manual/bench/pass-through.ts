@@ -20,7 +20,7 @@ export async function bench(): Promise<BenchRow[]> {
     const rows: BenchRow[] = [];
     for (const [id, keepConnections, text] of [
       ['P1', true, 'connections kept'],
-      ['P2', false, 'a connection per mail'],
+      ['P2', false, 'a connection per message'],
     ] as const) {
       const side = (port: number, mails = MAILS) =>
         throughput({ port, sink, mails, from: SENDER, to: PARTNER, keepConnections });
@@ -38,7 +38,7 @@ export async function bench(): Promise<BenchRow[]> {
           product: values[0] as number,
           anchor: values[at] as number,
         }));
-        rows.push(rowOf(id, `pass-through, ${text}, against ${name}`, 'mails/s', pairs));
+        rows.push(rowOf(id, `pass-through, ${text}, against ${name}`, 'messages/s', pairs));
       }
     }
     return rows;

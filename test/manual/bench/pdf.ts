@@ -89,8 +89,8 @@ export async function bench(): Promise<BenchRow[]> {
         rounds.map((values) => ({ product: values[side]!, anchor: values[2]! }));
       for (const [stage, ms] of line.stages()) console.error(`P9 ${stage}: ${ms.toFixed(2)} ms`);
       return [
-        rowOf('P9', 'PDF of 10 KB through the gateway, against `qpdf --encrypt`', 'mails/s', against(0)),
-        rowOf('P9', 'PDF of 10 KB in one thread, against `qpdf --encrypt`', 'mails/s', against(1)),
+        rowOf('P9', 'PDF of 10 KB through the gateway, against `qpdf --encrypt`', 'messages/s', against(0)),
+        rowOf('P9', 'PDF of 10 KB in one thread, against `qpdf --encrypt`', 'messages/s', against(1)),
       ];
     } finally {
       await line.stop();

@@ -94,7 +94,7 @@ export async function bench(): Promise<BenchRow[]> {
       await gateway.admin.query('queue.queuedEverywhere', { domain: `down-${n}.example` });
       looks.push(performance.now() - from);
     }
-    const what = `${MAILS.toLocaleString('en')} waiting mails`;
+    const what = `${MAILS.toLocaleString('en')} queued messages`;
     return [
       figureOf('P21', `${what}: start of the gateway`, 's', [full.seconds]),
       figureOf('P21', `${what}: memory of all processes, more than without`, 'MB', [full.mb - empty.mb]),

@@ -48,7 +48,7 @@ export async function bench(): Promise<BenchRow[]> {
     };
     const text = 'a second copy before 250, against a gateway on its own';
     return [
-      rowOf('P20', `throughput, ${text}`, 'mails/s', await pairs((port) => rate(port))),
+      rowOf('P20', `throughput, ${text}`, 'messages/s', await pairs((port) => rate(port))),
       rowOf('P20', `p50 of ack, ${text}`, 'ms', await pairs((port) => ackMs(port, ACKS))),
     ];
   } finally {

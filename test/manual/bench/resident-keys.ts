@@ -46,7 +46,7 @@ export async function residentKeysRow(): Promise<BenchRow> {
     return rowOf(
       'P3',
       'S/MIME sign + encrypt, RSA-2048, signing key in SoftHSM, against one in the log',
-      'mails/s',
+      'messages/s',
       rounds.map(([product = 0, anchor = 0]) => ({ product, anchor })),
     );
   } finally {

@@ -65,7 +65,7 @@ export async function bench(): Promise<BenchRow[]> {
         () => 'mails did not arrive',
       );
     }
-    return [figureOf('P19', 'each sync 20 ms later, 20 connections: mails accepted', 'mails/s', rates)];
+    return [figureOf('P19', 'each sync 20 ms later, 20 connections: messages accepted', 'messages/s', rates)];
   } finally {
     await gateway.remove();
     await sink.stop();

@@ -61,9 +61,14 @@ async function measured(
     rounds.map((values) => ({ product: values[a] as number, anchor: values[b] as number }));
   const against = 'against Postfix + `openssl cms`';
   return [
-    rowOf('P3', `S/MIME sign + encrypt, RSA-2048, ${against}`, 'mails/s', pairs(0, 1)),
-    rowOf('P4', `S/MIME sign + encrypt, RSA-3072, ${against}`, 'mails/s', pairs(2, 3)),
-    rowOf('P6', 'S/MIME decrypt + verify + path, RSA-2048, against sign + encrypt', 'mails/s', pairs(4, 0)),
+    rowOf('P3', `S/MIME sign + encrypt, RSA-2048, ${against}`, 'messages/s', pairs(0, 1)),
+    rowOf('P4', `S/MIME sign + encrypt, RSA-3072, ${against}`, 'messages/s', pairs(2, 3)),
+    rowOf(
+      'P6',
+      'S/MIME decrypt + verify + path, RSA-2048, against sign + encrypt',
+      'messages/s',
+      pairs(4, 0),
+    ),
   ];
 }
 

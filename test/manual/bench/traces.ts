@@ -146,7 +146,7 @@ export async function bench(): Promise<BenchRow[]> {
     const values: number[] = [];
     for (let round = 0; round < ROUNDS; round++) values.push(await p95(index, round));
     await index.close();
-    return [figureOf('P23', `search in the traces of ${MAILS} mails, p95`, 'ms', values)];
+    return [figureOf('P23', `search in the traces of ${MAILS} messages, p95`, 'ms', values)];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -47,8 +47,8 @@ export async function bench(): Promise<BenchRow[]> {
     const rates: number[] = [];
     for (let round = 0; round < ROUNDS; round++) rates.push(await deliver(way, MAILS, `round-${round}`));
     return [
-      figureOf('P28', 'webmail: mails into 10,000 mailboxes', '/s', rates),
-      figureOf('P28', 'webmail: memory that 6,000 mails leave', 'MB', [memoryMb(server) - before]),
+      figureOf('P28', 'webmail: messages into 10,000 mailboxes', '/s', rates),
+      figureOf('P28', 'webmail: memory that 6,000 messages leave', 'MB', [memoryMb(server) - before]),
     ];
   } finally {
     server.kill();
