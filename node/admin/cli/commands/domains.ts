@@ -1,7 +1,7 @@
 /** `sealgate domains`: mail domains and their shared keys. */
 import { arg, type Commands, command, option, optionalReason, reason } from '../core/command.ts';
 import { formatTime, table } from '../core/output.ts';
-import { technology, unchecked, yesNo } from '../core/values.ts';
+import { renamed, technology, unchecked, yesNo } from '../core/values.ts';
 import { fetchSharedRuleWarnings } from './organisations.ts';
 
 const domain = arg('DOMAIN');
@@ -64,8 +64,8 @@ export const commands: Commands = {
   'domains recipients': command({
     summary: 'Choose how recipients of incoming mail are verified',
     details:
-      '`mail-server` accepts the addresses that your mail server knows, `people` accepts the users of this gateway, and `none` accepts any address.',
-    args: { domain, check: arg(unchecked(['mail-server', 'people', 'none'])) },
+      '`mail-server` accepts the addresses that your mail server knows, `users` accepts the users of this gateway, and `none` accepts any address.',
+    args: { domain, check: arg(renamed(unchecked(['mail-server', 'people', 'none']), { people: 'users' })) },
     options: { reason: optionalReason },
     async run({ api, print }, { reason, ...change }) {
       await api.people.setRecipientCheck.mutate({ ...change, reason });

@@ -17,11 +17,18 @@ import {
 } from '../core/command.ts';
 import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
 import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
-import { oneOf, orEmpty, timeOrAge } from '../core/values.ts';
+import { oneOf, orEmpty, renamed, timeOrAge } from '../core/values.ts';
 import { formatRuleEvaluation } from './policy-explain.ts';
 
 type Trace = NonNullable<Output<'mails.get'>['mail']>;
 type Row = Output<'mails.list'>['rows'][number];
+
+const STATE_NAMES: Readonly<Record<string, string>> = {
+  'in-line': 'processing',
+  held: 'quarantined',
+  returned: 'bounced',
+};
+const formatState = (state: string): string => STATE_NAMES[state] ?? state;
 
 const SCREEN_ROWS = 50;
 const REQUEST_ROWS_MAX = 1_000; // The most that the gateway returns per request.
@@ -38,7 +45,10 @@ export const commands: Commands = {
       to: option('ADDRESS', 'Only messages to this recipient'),
       since: option(orEmpty(timeOrAge), 'Start of the period: a time, or an age such as 2h'),
       until: option(orEmpty(timeOrAge), 'End of the period'),
-      state: option(orEmpty(oneOf(MAIL_STATES, 'STATE')), `Only this state: ${MAIL_STATES.join(', ')}`),
+      state: option(
+        orEmpty(renamed(oneOf(MAIL_STATES, 'STATE'), STATE_NAMES)),
+        `Only this state: ${MAIL_STATES.map(formatState).join(', ')}`,
+      ),
       rule: option('NAME', 'Only messages decided by this rule'),
       sentAs: option(orEmpty(oneOf(LEFT_WORDS, 'METHOD')), `Only messages sent as: ${LEFT_WORDS.join(', ')}`),
       server: option('NAME', 'Only messages exchanged with this server'),
@@ -75,7 +85,7 @@ export const commands: Commands = {
         time: (r) => formatTime(r.atMs),
         from: (r) => r.sender ?? '<>',
         to: (r) => r.recipients.join(' '),
-        state: (r) => r.state,
+        state: (r) => formatState(r.state),
         protection: describeProtection,
         gateway: rows.some(({ gateways }) => gateways.length > 0) && formatGateways,
       });
@@ -148,7 +158,7 @@ function formatTrace(trace: Trace): Lines {
       ? `, authenticated as ${session.cloud}`
       : '';
   const head = [
-    `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${trace.state}`,
+    `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${formatState(trace.state)}`,
     session && `received on ${session.listener} (${session.zone}) from ${session.peerAddress}${proof}`,
     trace.gateways.length > 0 && `on ${formatGateways(trace)}`,
     trace.looks.map(({ atMs, by }) => `${formatTime(atMs)} decision replayed by ${formatActor(by)}`),

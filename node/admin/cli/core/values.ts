@@ -35,6 +35,20 @@ export const oneOf = <const Value extends string>(
   },
 });
 
+/** Gives some of the API's values their usual names. The API's own values are still accepted. */
+export function renamed<Value>(
+  type: ValueType<Value>,
+  names: Readonly<Record<string, string>>,
+): ValueType<Value> {
+  const nameOf = (value: string): string => names[value] ?? value;
+  return {
+    placeholder: type.placeholder.split('|').map(nameOf).join('|'),
+    choices: type.choices?.map(nameOf),
+    parse: (text, label) =>
+      type.parse(Object.keys(names).find((value) => names[value] === text) ?? text, label),
+  };
+}
+
 function boolean(yes: string, no: string): ValueType<boolean> {
   const type = oneOf([yes, no]);
   return { ...type, parse: (text, label) => type.parse(text, label) === yes };

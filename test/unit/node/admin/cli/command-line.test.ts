@@ -42,6 +42,13 @@ describe('released commands', () => {
     }
   });
 
+  it('accept renamed values under both names', async () => {
+    for (const state of ['quarantined', 'held'])
+      assert.equal((await parse('trace', '--state', state)).readInput().state, 'held');
+    for (const check of ['users', 'people'])
+      assert.equal((await parse('domains', 'recipients', 'example.org', check)).readInput().check, 'people');
+  });
+
   it('are all in `sealgate help`', async () => {
     const listing = await good(sealgate('help'));
     for (const [released] of rows.filter(([name]) => name !== '*'))
