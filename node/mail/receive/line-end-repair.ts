@@ -17,7 +17,7 @@ const LABEL_BYTES_MAX = 64;
  * - `all`: every line end; for devices, whose firmware nobody can change.
  * - `unambiguous`: not a bare CR in the header, which may or may not end a field, and nothing in a message with a part that is
  *   labelled binary, where the bytes may be content.
- * - `body`: the same, and nothing in the header, because its fields prove whose message it is.
+ * - `body`: like `unambiguous`, but never in the header, whose fields identify the sender.
  */
 export type RepairScope = 'all' | 'unambiguous' | 'body';
 

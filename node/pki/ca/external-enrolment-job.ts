@@ -17,7 +17,7 @@ import type { CaSettings } from './ca-ports.ts';
 import { type IssuerPorts, requestFromIssuer } from './external-enrolment.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 
-const POLL_MS = 10_000; // A user whose first message was signed under our own CA has the external certificate for the next.
+const POLL_MS = 10_000; // Short, so that a new user has the external certificate in time for their second message.
 const RETRY_REJECTED_MS = DAY_MS; // The user may have been added to a directory meanwhile.
 
 export interface ExternalCertificatesOptions {

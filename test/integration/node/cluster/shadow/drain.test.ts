@@ -202,8 +202,8 @@ describe('a draining gateway', () => {
       WITHIN_MS,
       () => 'not taken',
     );
-    cluster.loseAnswers(null);
     await cluster.takeOut(asked()[0]!);
+    cluster.loseAnswers(null);
     await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.equal(
       [...cluster.gateways.values()].filter(({ layout, names }) => names(layout.spoolReady).length > 0)
