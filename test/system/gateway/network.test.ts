@@ -88,7 +88,7 @@ describe('the network of an appliance', {
       [{ interfaces: [{ ...moved, name: 'lo' }] }, /no interface lo/],
       [{ interfaces: [{ ...moved, addresses: ['198.51.100.7'] }] }, /with its prefix/],
       [{ interfaces: [{ ...moved, addresses: [] }] }, /DHCP or an address/],
-      [{ interfaces: [{ ...moved, addresses: ['192.0.2.11/24'] }] }, /router 198.51.100.1 is in none/],
+      [{ interfaces: [{ ...moved, addresses: ['192.0.2.11/24'] }] }, /router 198.51.100.1 is not on any/],
       [{ interfaces: [{ ...moved, name: 'other0' }] }, /could not be undone/],
       [{}, /nothing is changed/],
     ];
@@ -168,7 +168,7 @@ describe('the network of an appliance', {
       /192\.0\.2\.53, search example\.org/,
       /time\.example\.org/,
       /10\.0\.0\.0\/8 via 198\.51\.100\.2/,
-      /: kept/,
+      /: confirmed/,
     ])
       assert.match(stdout, line);
     assert.match(fileOf('etc/systemd/network/00-sealgate-lan0.network'), /^DNS=192\.0\.2\.54$/m);
