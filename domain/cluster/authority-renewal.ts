@@ -7,7 +7,7 @@
  * removed.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import type { Instant } from '#domain/kernel/decider.ts';
+import type { Instant, Timed } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export interface NodeAuthority {
@@ -36,29 +36,21 @@ export interface AuthorityRenewal {
   readonly taken: readonly string[];
 }
 
-interface RenewalConfirmation {
-  readonly node: string;
-  readonly step: RenewalStep;
-}
-
-export type RenewalCommand =
+export type RenewalCommand = Timed<
   | {
-      readonly type: 'AnnounceAuthorities';
-      readonly authorities: SomeAuthorities;
+      type: 'AnnounceAuthorities';
+      authorities: SomeAuthorities;
       /** The number of removed members when the keys were generated. A member removed since then may know them. */
-      readonly removals: number;
-      readonly at: Instant;
+      removals: number;
     }
-  | ({ readonly type: 'RecordAuthoritiesTaken'; readonly at: Instant } & RenewalConfirmation);
+  | { type: 'RecordAuthoritiesTaken'; node: string; step: RenewalStep }
+>;
 
-export type RenewalEvent =
-  | { readonly type: 'NodeAuthoritiesAnnounced'; readonly authorities: SomeAuthorities; readonly at: Instant }
-  | ({ readonly type: 'NodeAuthoritiesTaken'; readonly at: Instant } & RenewalConfirmation)
-  | {
-      readonly type: 'NodeAuthoritiesAdvanced';
-      readonly step: Exclude<RenewalStep, 'trust'> | 'done';
-      readonly at: Instant;
-    };
+export type RenewalEvent = Timed<
+  | { type: 'NodeAuthoritiesAnnounced'; authorities: SomeAuthorities }
+  | { type: 'NodeAuthoritiesTaken'; node: string; step: RenewalStep }
+  | { type: 'NodeAuthoritiesAdvanced'; step: Exclude<RenewalStep, 'trust'> | 'done' }
+>;
 
 /** The part of the cluster state that a renewal affects. */
 export interface RenewalState {

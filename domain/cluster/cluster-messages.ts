@@ -1,6 +1,6 @@
 /** Commands, events and member data of the cluster decider (`cluster.ts`). */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import type { Instant } from '#domain/kernel/decider.ts';
+import type { Instant, Timed } from '#domain/kernel/decider.ts';
 import type { NodeAuthorities, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
 import type { DepartureCommand, DepartureEvent } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
@@ -33,87 +33,69 @@ interface DivergenceFacts {
   readonly events: number;
 }
 
-export type ClusterCommand =
+export type ClusterCommand = Timed<
   | {
-      readonly type: 'FormCluster';
-      readonly clusterId: string;
-      readonly founder: MemberFacts;
-      readonly authorities: NodeAuthorities;
+      type: 'FormCluster';
+      clusterId: string;
+      founder: MemberFacts;
+      authorities: NodeAuthorities;
       /** The cluster uses an external etcd, so no gateway votes. */
-      readonly external: boolean;
-      readonly at: Instant;
+      external: boolean;
     }
   | {
-      readonly type: 'AdmitMember';
-      readonly member: MemberFacts;
+      type: 'AdmitMember';
+      member: MemberFacts;
       /** `auto` picks the role that the cluster needs. */
-      readonly role: GatewayRole | 'auto';
-      readonly at: Instant;
+      role: GatewayRole | 'auto';
     }
-  | ({ readonly type: 'ChangeAddresses'; readonly node: string; readonly at: Instant } & MemberAddresses)
+  | ({ type: 'ChangeAddresses'; node: string } & MemberAddresses)
   | {
-      readonly type: 'RemoveMember';
-      readonly node: string;
+      type: 'RemoveMember';
+      node: string;
       /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
-      readonly toPair: boolean;
-      readonly at: Instant;
+      toPair: boolean;
     }
   /** The departing gateway has been drained. `begun` is the `at` of that departure. */
+  | { type: 'CompleteDeparture'; node: string; begun: Instant }
   | {
-      readonly type: 'CompleteDeparture';
-      readonly node: string;
-      readonly begun: Instant;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'StartGeneration';
-      readonly generation: number;
+      type: 'StartGeneration';
+      generation: number;
       /** Decimal position of the last event that the new generation took over. */
-      readonly from: string;
-      readonly survivor: string;
-      readonly dead: readonly string[];
-      readonly authorities: NodeAuthorities;
-      readonly at: Instant;
+      from: string;
+      survivor: string;
+      dead: readonly string[];
+      authorities: NodeAuthorities;
     }
-  | ({ readonly type: 'RecordDivergence'; readonly at: Instant } & DivergenceFacts)
-  | { readonly type: 'RecordKeyRotation'; readonly rotation: string; readonly at: Instant }
+  | ({ type: 'RecordDivergence' } & DivergenceFacts)
+  | { type: 'RecordKeyRotation'; rotation: string }
   | RenewalCommand
-  | DepartureCommand;
+  | DepartureCommand
+>;
 
-export type ClusterEvent =
+export type ClusterEvent = Timed<
   | {
-      readonly type: 'ClusterFormed';
-      readonly clusterId: string;
-      readonly generation: number;
-      readonly founder: string;
-      readonly authorities: NodeAuthorities;
-      readonly at: Instant;
+      type: 'ClusterFormed';
+      clusterId: string;
+      generation: number;
+      founder: string;
+      authorities: NodeAuthorities;
     }
-  | { readonly type: 'ExternalEngineChosen'; readonly at: Instant }
-  | ({ readonly type: 'GatewayAdmitted'; readonly role: GatewayRole; readonly at: Instant } & MemberFacts)
-  | ({ readonly type: 'WitnessAdmitted'; readonly at: Instant } & MemberFacts)
+  | { type: 'ExternalEngineChosen' }
+  | ({ type: 'GatewayAdmitted'; role: GatewayRole } & MemberFacts)
+  | ({ type: 'WitnessAdmitted' } & MemberFacts)
+  | { type: 'GatewayRoleChanged'; node: string; role: GatewayRole }
+  | ({ type: 'MemberAddressesChanged'; node: string } & MemberAddresses)
+  | { type: 'GatewayRemoved'; node: string }
+  | { type: 'WitnessRemoved'; node: string }
   | {
-      readonly type: 'GatewayRoleChanged';
-      readonly node: string;
-      readonly role: GatewayRole;
-      readonly at: Instant;
+      type: 'GenerationStarted';
+      generation: number;
+      from: string;
+      dead: readonly string[];
+      authorities: NodeAuthorities;
     }
-  | ({
-      readonly type: 'MemberAddressesChanged';
-      readonly node: string;
-      readonly at: Instant;
-    } & MemberAddresses)
-  | { readonly type: 'GatewayRemoved'; readonly node: string; readonly at: Instant }
-  | { readonly type: 'WitnessRemoved'; readonly node: string; readonly at: Instant }
-  | {
-      readonly type: 'GenerationStarted';
-      readonly generation: number;
-      readonly from: string;
-      readonly dead: readonly string[];
-      readonly authorities: NodeAuthorities;
-      readonly at: Instant;
-    }
-  | ({ readonly type: 'DivergenceFound'; readonly at: Instant } & DivergenceFacts)
-  | { readonly type: 'ClusterKeyRotated'; readonly rotation: string; readonly at: Instant }
+  | ({ type: 'DivergenceFound' } & DivergenceFacts)
+  | { type: 'ClusterKeyRotated'; rotation: string }
   | RenewalEvent
-  | DepartureEvent;
+  | DepartureEvent
+>;

@@ -57,8 +57,6 @@ type Formed = Extract<Cluster, { status: 'formed' }>;
 
 export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, ClusterRefusal> = {
   zero: { status: 'single' },
-  decide,
-  evolve,
   schemas: {
     ClusterFormed: 1,
     ExternalEngineChosen: 1,
@@ -78,57 +76,104 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
     DepartureCalledOff: 1,
     DepartureGivenUp: 1,
   },
-};
 
-function decide(command: ClusterCommand, cluster: Cluster): Decision<ClusterEvent, ClusterRefusal> {
-  if (command.type === 'FormCluster') {
-    if (cluster.status !== 'single') return refuse('already-formed');
-    const { clusterId, founder, authorities, external, at } = command;
-    const chosen: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
-    return accept(
-      { type: 'ClusterFormed', clusterId, generation: 1, founder: founder.node, authorities, at },
-      ...chosen,
-      { type: 'GatewayAdmitted', ...factsOf(founder), role: external ? 'gateway' : 'voter', at },
-    );
-  }
-  if (cluster.status === 'single') return refuse('not-formed');
-  switch (command.type) {
-    case 'AdmitMember':
-      return admit(command, cluster);
-    case 'ChangeAddresses': {
-      const known = cluster.members.find(({ node }) => node === command.node);
-      if (!known) return refuse('unknown-member');
-      const addresses = addressesOf(command);
-      if (sameAddresses(known, addresses)) return accept();
-      return accept({ type: 'MemberAddressesChanged', node: known.node, ...addresses, at: command.at });
+  decide(command, cluster) {
+    if (command.type === 'FormCluster') {
+      if (cluster.status !== 'single') return refuse('already-formed');
+      const { clusterId, founder, authorities, external, at } = command;
+      const chosen: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
+      return accept(
+        { type: 'ClusterFormed', clusterId, generation: 1, founder: founder.node, authorities, at },
+        ...chosen,
+        { type: 'GatewayAdmitted', ...factsOf(founder), role: external ? 'gateway' : 'voter', at },
+      );
     }
-    case 'RemoveMember':
-      return remove(command, cluster);
-    case 'CompleteDeparture': {
-      const { node, begun: started, at } = command;
-      const { departure } = cluster;
-      if (!isInProgress(departure, node, started) || departure.aim !== 'out') return accept();
-      return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
+    if (cluster.status === 'single') return refuse('not-formed');
+    switch (command.type) {
+      case 'AdmitMember':
+        return admit(command, cluster);
+      case 'ChangeAddresses': {
+        const known = cluster.members.find(({ node }) => node === command.node);
+        if (!known) return refuse('unknown-member');
+        const addresses = addressesOf(command);
+        if (sameAddresses(known, addresses)) return accept();
+        return accept({ type: 'MemberAddressesChanged', node: known.node, ...addresses, at: command.at });
+      }
+      case 'RemoveMember':
+        return remove(command, cluster);
+      case 'CompleteDeparture': {
+        const { node, begun: started, at } = command;
+        const { departure } = cluster;
+        if (!isInProgress(departure, node, started) || departure.aim !== 'out') return accept();
+        return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
+      }
+      case 'BeginDeparture':
+      case 'CallOffDeparture':
+      case 'GiveUpDeparture':
+        return decideDeparture(command, cluster);
+      case 'StartGeneration':
+        return startGeneration(command, cluster);
+      case 'RecordDivergence': {
+        const { node, generation, from, events, at } = command;
+        return accept({ type: 'DivergenceFound', node, generation, from, events, at });
+      }
+      case 'RecordKeyRotation':
+        return accept({ type: 'ClusterKeyRotated', rotation: command.rotation, at: command.at });
+      case 'AnnounceAuthorities':
+      case 'RecordAuthoritiesTaken': {
+        const events = decideRenewal(command, cluster);
+        return events ? accept(...events) : refuse('unknown-member');
+      }
     }
-    case 'BeginDeparture':
-    case 'CallOffDeparture':
-    case 'GiveUpDeparture':
-      return decideDeparture(command, cluster);
-    case 'StartGeneration':
-      return startGeneration(command, cluster);
-    case 'RecordDivergence': {
-      const { node, generation, from, events, at } = command;
-      return accept({ type: 'DivergenceFound', node, generation, from, events, at });
+  },
+
+  evolve(cluster, event) {
+    if (event.type === 'ClusterFormed') {
+      const { clusterId, generation, authorities } = event;
+      return {
+        ...{ status: 'formed', clusterId, generation, authorities, external: false },
+        ...{ members: [], removed: [], departure: null, renewal: null, authoritiesAreKnown: false },
+      };
     }
-    case 'RecordKeyRotation':
-      return accept({ type: 'ClusterKeyRotated', rotation: command.rotation, at: command.at });
-    case 'AnnounceAuthorities':
-    case 'RecordAuthoritiesTaken': {
-      const events = decideRenewal(command, cluster);
-      return events ? accept(...events) : refuse('unknown-member');
+    if (cluster.status === 'single') return cluster;
+    switch (event.type) {
+      case 'ExternalEngineChosen':
+        return { ...cluster, external: true };
+      case 'GatewayAdmitted':
+        return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: event.role }] };
+      case 'WitnessAdmitted':
+        return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: 'witness' }] };
+      case 'GatewayRoleChanged':
+        return changed(cluster, event.node, { role: event.role });
+      case 'MemberAddressesChanged':
+        return changed(cluster, event.node, addressesOf(event));
+      case 'GatewayRemoved':
+      case 'WitnessRemoved': {
+        const { node } = event;
+        const members = cluster.members.filter((member) => member.node !== node);
+        const authoritiesAreKnown = cluster.authoritiesAreKnown || event.type === 'GatewayRemoved';
+        const departure = cluster.departure?.node === node ? null : cluster.departure;
+        return { ...cluster, members, removed: [...cluster.removed, node], departure, authoritiesAreKnown };
+      }
+      case 'GenerationStarted': // Cancels any departure, because all remaining gateways are needed.
+        return inNewGeneration(
+          { ...cluster, generation: event.generation, departure: null },
+          event.authorities,
+        );
+      case 'DepartureBegun':
+      case 'DepartureCalledOff':
+      case 'DepartureGivenUp':
+        return { ...cluster, departure: evolveDeparture(cluster.departure, event) };
+      case 'DivergenceFound':
+      case 'ClusterKeyRotated':
+        return cluster;
+      case 'NodeAuthoritiesAnnounced':
+      case 'NodeAuthoritiesTaken':
+      case 'NodeAuthoritiesAdvanced':
+        return evolveRenewal(cluster, event);
     }
-  }
-}
+  },
+};
 
 function admit(
   { member, role, at }: Extract<ClusterCommand, { type: 'AdmitMember' }>,
@@ -194,53 +239,6 @@ function startGeneration(
 
 function roleEvents(changes: readonly RoleChange[], at: Instant): ClusterEvent[] {
   return changes.map(({ node, role }) => ({ type: 'GatewayRoleChanged', node, role, at }));
-}
-
-function evolve(cluster: Cluster, event: ClusterEvent): Cluster {
-  if (event.type === 'ClusterFormed') {
-    const { clusterId, generation, authorities } = event;
-    return {
-      ...{ status: 'formed', clusterId, generation, authorities, external: false },
-      ...{ members: [], removed: [], departure: null, renewal: null, authoritiesAreKnown: false },
-    };
-  }
-  if (cluster.status === 'single') return cluster;
-  switch (event.type) {
-    case 'ExternalEngineChosen':
-      return { ...cluster, external: true };
-    case 'GatewayAdmitted':
-      return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: event.role }] };
-    case 'WitnessAdmitted':
-      return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: 'witness' }] };
-    case 'GatewayRoleChanged':
-      return changed(cluster, event.node, { role: event.role });
-    case 'MemberAddressesChanged':
-      return changed(cluster, event.node, addressesOf(event));
-    case 'GatewayRemoved':
-    case 'WitnessRemoved': {
-      const { node } = event;
-      const members = cluster.members.filter((member) => member.node !== node);
-      const authoritiesAreKnown = cluster.authoritiesAreKnown || event.type === 'GatewayRemoved';
-      const departure = cluster.departure?.node === node ? null : cluster.departure;
-      return { ...cluster, members, removed: [...cluster.removed, node], departure, authoritiesAreKnown };
-    }
-    case 'GenerationStarted': // Cancels any departure, because all remaining gateways are needed.
-      return inNewGeneration(
-        { ...cluster, generation: event.generation, departure: null },
-        event.authorities,
-      );
-    case 'DepartureBegun':
-    case 'DepartureCalledOff':
-    case 'DepartureGivenUp':
-      return { ...cluster, departure: evolveDeparture(cluster.departure, event) };
-    case 'DivergenceFound':
-    case 'ClusterKeyRotated':
-      return cluster;
-    case 'NodeAuthoritiesAnnounced':
-    case 'NodeAuthoritiesTaken':
-    case 'NodeAuthoritiesAdvanced':
-      return evolveRenewal(cluster, event);
-  }
 }
 
 function changed(cluster: Formed, node: string, change: Partial<ClusterMemberState>): Cluster {

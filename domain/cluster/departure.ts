@@ -6,7 +6,7 @@
  *     │ └──▶ drained, aim empty ─▶ cancelled: accepts mail again
  *     └────▶ given up: accepts mail again; the reason is kept until it is restarted or cancelled
  */
-import { accept, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decision, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import { rolesAfterRemoval, type VoterRefusal } from './voters.ts';
 
@@ -24,28 +24,23 @@ export interface Departure {
   readonly givenUp: string;
 }
 
-interface DepartureFacts {
-  readonly node: string;
-  readonly aim: DepartureAim;
-  readonly toPair: boolean;
-}
-
-export type DepartureCommand =
-  | ({ readonly type: 'BeginDeparture'; readonly at: Instant } & DepartureFacts)
-  | { readonly type: 'CallOffDeparture'; readonly node: string; readonly at: Instant }
+export type DepartureCommand = Timed<
+  | { type: 'BeginDeparture'; node: string; aim: DepartureAim; toPair: boolean }
+  | { type: 'CallOffDeparture'; node: string }
   | {
-      readonly type: 'GiveUpDeparture';
-      readonly node: string;
+      type: 'GiveUpDeparture';
+      node: string;
       /** The `at` of the departure. */
-      readonly begun: Instant;
-      readonly why: string;
-      readonly at: Instant;
-    };
+      begun: Instant;
+      why: string;
+    }
+>;
 
-export type DepartureEvent =
-  | ({ readonly type: 'DepartureBegun'; readonly at: Instant } & DepartureFacts)
-  | { readonly type: 'DepartureCalledOff'; readonly node: string; readonly at: Instant }
-  | { readonly type: 'DepartureGivenUp'; readonly node: string; readonly why: string; readonly at: Instant };
+export type DepartureEvent = Timed<
+  | { type: 'DepartureBegun'; node: string; aim: DepartureAim; toPair: boolean }
+  | { type: 'DepartureCalledOff'; node: string }
+  | { type: 'DepartureGivenUp'; node: string; why: string }
+>;
 
 export type DepartureRefusal = 'unknown-member' | 'has-no-mail' | 'another-departure' | VoterRefusal;
 

@@ -7,7 +7,7 @@
  * (node/pki/keys/process/replace-cluster-key.ts). Starting a move in the opposite direction supersedes it.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const KEY_STORE_STREAM = 'cluster-key';
 
@@ -43,81 +43,91 @@ export interface KeyStoreState {
   readonly tokens: readonly GatewayToken[];
 }
 
-export type KeyStoreCommand =
-  | ({ readonly type: 'TellToken'; readonly at: Instant } & GatewayToken)
+export type KeyStoreCommand = Timed<
+  | ({ type: 'TellToken' } & GatewayToken)
   | {
-      readonly type: 'BeginKeyMove';
-      readonly to: KeyStoreKind;
+      type: 'BeginKeyMove';
+      to: KeyStoreKind;
       /** Node ids of the gateways that process mail. */
-      readonly gateways: readonly string[];
-      readonly at: Instant;
+      gateways: readonly string[];
     }
-  | { readonly type: 'EndKeyMove'; readonly number: number; readonly at: Instant };
+  | { type: 'EndKeyMove'; number: number }
+>;
 
-export type KeyStoreEvent =
-  | ({ readonly type: 'GatewayTokenTold'; readonly at: Instant } & GatewayToken)
-  | ({ readonly type: 'ClusterKeyMoveBegun' } & KeyMove)
-  | ({ readonly type: 'ClusterKeyMoved' } & KeyMove);
+export type KeyStoreEvent = Timed<
+  | ({ type: 'GatewayTokenTold' } & GatewayToken)
+  | ({ type: 'ClusterKeyMoveBegun' } & KeyMove)
+  | ({ type: 'ClusterKeyMoved' } & KeyMove)
+>;
 
 export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 
 export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreState, KeyStoreRefusal> = {
   zero: { home: 'software', move: null, moves: 0, tokens: [] },
-  decide,
-  evolve,
   schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 }, // legacy name
+
+  decide(command, state) {
+    const { at } = command;
+    switch (command.type) {
+      case 'TellToken': {
+        const { node, token, wrappingKey, lacks } = command;
+        const trusts = [...command.trusts].sort();
+        const published = state.tokens.find((one) => one.node === node);
+        const isKnown =
+          published?.token === token &&
+          published.wrappingKey === wrappingKey &&
+          sameNames(published.trusts, trusts) &&
+          published.lacks?.mechanism === lacks?.mechanism;
+        return isKnown
+          ? accept()
+          : accept({
+              type: 'GatewayTokenTold',
+              node,
+              token,
+              wrappingKey,
+              trusts,
+              ...(lacks && { lacks }),
+              at,
+            });
+      }
+      case 'BeginKeyMove': {
+        const { to, gateways } = command;
+        if (state.move?.to === to) return accept();
+        if (state.move === null && state.home === to) return refuse('already-lives-there');
+        if (to === 'token' && missingForTokens(state, gateways).length > 0) return refuse('not-ready');
+        return accept({ type: 'ClusterKeyMoveBegun', number: state.moves + 1, to, at });
+      }
+      case 'EndKeyMove': {
+        const { move } = state;
+        if (move?.number !== command.number) return accept();
+        return accept({ type: 'ClusterKeyMoved', number: move.number, to: move.to, at });
+      }
+    }
+  },
+
+  evolve(state, event) {
+    switch (event.type) {
+      case 'GatewayTokenTold': {
+        const { node, token, wrappingKey, trusts, lacks } = event;
+        const isSameKey = state.tokens.some((one) => one.node === node && one.wrappingKey === wrappingKey);
+        const others = state.tokens
+          .filter((one) => one.node !== node)
+          // Trust in a gateway's old wrapping key does not carry over to a new one.
+          .map((one) => (isSameKey ? one : { ...one, trusts: one.trusts.filter((name) => name !== node) }));
+        return {
+          ...state,
+          tokens: [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }],
+        };
+      }
+      case 'ClusterKeyMoveBegun': {
+        const { number, to, at } = event;
+        return { ...state, move: { number, to, at }, moves: number };
+      }
+      case 'ClusterKeyMoved':
+        return { ...state, home: event.to, move: null };
+    }
+  },
 };
-
-function decide(command: KeyStoreCommand, state: KeyStoreState): Decision<KeyStoreEvent, KeyStoreRefusal> {
-  const { at } = command;
-  switch (command.type) {
-    case 'TellToken': {
-      const { node, token, wrappingKey, lacks } = command;
-      const trusts = [...command.trusts].sort();
-      const published = state.tokens.find((one) => one.node === node);
-      const isKnown =
-        published?.token === token &&
-        published.wrappingKey === wrappingKey &&
-        sameNames(published.trusts, trusts) &&
-        published.lacks?.mechanism === lacks?.mechanism;
-      return isKnown
-        ? accept()
-        : accept({ type: 'GatewayTokenTold', node, token, wrappingKey, trusts, ...(lacks && { lacks }), at });
-    }
-    case 'BeginKeyMove': {
-      const { to, gateways } = command;
-      if (state.move?.to === to) return accept();
-      if (state.move === null && state.home === to) return refuse('already-lives-there');
-      if (to === 'token' && missingForTokens(state, gateways).length > 0) return refuse('not-ready');
-      return accept({ type: 'ClusterKeyMoveBegun', number: state.moves + 1, to, at });
-    }
-    case 'EndKeyMove': {
-      const { move } = state;
-      if (move?.number !== command.number) return accept();
-      return accept({ type: 'ClusterKeyMoved', number: move.number, to: move.to, at });
-    }
-  }
-}
-
-function evolve(state: KeyStoreState, event: KeyStoreEvent): KeyStoreState {
-  switch (event.type) {
-    case 'GatewayTokenTold': {
-      const { node, token, wrappingKey, trusts, lacks } = event;
-      const isSameKey = state.tokens.some((one) => one.node === node && one.wrappingKey === wrappingKey);
-      const others = state.tokens
-        .filter((one) => one.node !== node)
-        // Trust in a gateway's old wrapping key does not carry over to a new one.
-        .map((one) => (isSameKey ? one : { ...one, trusts: one.trusts.filter((name) => name !== node) }));
-      return { ...state, tokens: [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }] };
-    }
-    case 'ClusterKeyMoveBegun': {
-      const { number, to, at } = event;
-      return { ...state, move: { number, to, at }, moves: number };
-    }
-    case 'ClusterKeyMoved':
-      return { ...state, home: event.to, move: null };
-  }
-}
 
 /** An unmet prerequisite for storing the key in tokens. */
 export type MissingForTokens =

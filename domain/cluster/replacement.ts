@@ -3,7 +3,14 @@
  * (node/cluster/membership/member/replacement-job.ts). Progress is derived from the current members. Only one runs at a
  * time. Stream `replacement`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export const REPLACEMENT_STREAM = 'replacement';
@@ -26,14 +33,15 @@ export interface Replacement {
   readonly at: Instant;
 }
 
-export type ReplacementCommand =
-  | ({ readonly type: 'BeginReplacement'; readonly withoutDrain: boolean } & Replacement)
+export type ReplacementCommand = Timed<
+  | ({ type: 'BeginReplacement'; withoutDrain: boolean } & Replacement)
   /** Completes or cancels the replacement of `node`, or whichever is in progress if `node` is null. */
-  | { readonly type: 'EndReplacement'; readonly node: string | null; readonly at: Instant };
+  | { type: 'EndReplacement'; node: string | null }
+>;
 
-export type ReplacementEvent =
-  | ({ readonly type: 'ReplacementBegun' } & Replacement)
-  | { readonly type: 'ReplacementEnded'; readonly node: string; readonly at: Instant };
+export type ReplacementEvent = Timed<
+  ({ type: 'ReplacementBegun' } & Replacement) | { type: 'ReplacementEnded'; node: string }
+>;
 
 export type ReplacementRefusal = 'another-replacement';
 
@@ -45,24 +53,21 @@ export const replacementDecider: Decider<
   ReplacementRefusal
 > = {
   zero: null,
-  decide,
-  evolve: (_, event) => (event.type === 'ReplacementBegun' ? replacementFields(event) : null),
   /** Version 2 of ReplacementBegun adds `withoutDrain`. */
   schemas: { ReplacementBegun: 2, ReplacementEnded: 1 },
-};
 
-function decide(
-  command: ReplacementCommand,
-  running: Replacement | null,
-): Decision<ReplacementEvent, ReplacementRefusal> {
-  switch (command.type) {
-    case 'BeginReplacement':
-      return begin(command, running);
-    case 'EndReplacement':
-      if (!running || (command.node !== null && command.node !== running.node)) return accept();
-      return accept({ type: 'ReplacementEnded', node: running.node, at: command.at });
-  }
-}
+  decide(command, running) {
+    switch (command.type) {
+      case 'BeginReplacement':
+        return begin(command, running);
+      case 'EndReplacement':
+        if (!running || (command.node !== null && command.node !== running.node)) return accept();
+        return accept({ type: 'ReplacementEnded', node: running.node, at: command.at });
+    }
+  },
+
+  evolve: (_, event) => (event.type === 'ReplacementBegun' ? replacementFields(event) : null),
+};
 
 /** A repeated request continues the replacement, and may change `withoutDrain`. */
 function begin(

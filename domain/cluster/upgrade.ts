@@ -7,7 +7,7 @@
  *
  * The previous version must be able to read every event that a new one writes here, because both run side by side.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const UPGRADE_STREAM = 'upgrade';
 
@@ -59,56 +59,26 @@ export interface Upgrade extends UpgradeRequest {
   readonly at: Instant;
 }
 
-export type UpgradeCommand = { readonly at: Instant } & (
-  | ({ readonly type: 'BeginUpgrade' } & UpgradeRequest)
+export type UpgradeCommand = Timed<
+  | ({ type: 'BeginUpgrade' } & UpgradeRequest)
   /** The step that was current at `revision` is complete. */
-  | { readonly type: 'AdvanceUpgrade'; readonly revision: number; readonly way: UpgradeMode }
-  | { readonly type: 'StopUpgrade'; readonly revision: number; readonly cause: string }
+  | { type: 'AdvanceUpgrade'; revision: number; way: UpgradeMode }
+  | { type: 'StopUpgrade'; revision: number; cause: string }
   /** `members` are the current node ids. Gateways removed in the meantime are skipped. */
-  | { readonly type: 'ResumeUpgrade'; readonly members: readonly string[]; readonly withoutDrain: boolean }
-  | { readonly type: 'CallOffUpgrade' }
-);
+  | { type: 'ResumeUpgrade'; members: readonly string[]; withoutDrain: boolean }
+  | { type: 'CallOffUpgrade' }
+>;
 
-export type UpgradeEvent = { readonly at: Instant } & (
-  | ({ readonly type: 'UpgradeBegun' } & UpgradeRequest)
-  | {
-      readonly type: 'UpgradeStepBegun';
-      readonly name: string;
-      readonly step: UpgradeStep;
-      readonly way: UpgradeMode;
-    }
-  | { readonly type: 'GatewayUpgraded'; readonly name: string; readonly version: string }
-  | {
-      readonly type: 'UpgradeStopped';
-      readonly name: string;
-      readonly step: UpgradeStep;
-      readonly cause: string;
-    }
-  | {
-      readonly type: 'UpgradeResumed';
-      readonly gateways: readonly UpgradedGateway[];
-      readonly step: UpgradeStep;
-      readonly withoutDrain: boolean;
-    }
-  | { readonly type: 'UpgradeEnded'; readonly end: 'complete' | 'called-off' }
-);
+export type UpgradeEvent = Timed<
+  | ({ type: 'UpgradeBegun' } & UpgradeRequest)
+  | { type: 'UpgradeStepBegun'; name: string; step: UpgradeStep; way: UpgradeMode }
+  | { type: 'GatewayUpgraded'; name: string; version: string }
+  | { type: 'UpgradeStopped'; name: string; step: UpgradeStep; cause: string }
+  | { type: 'UpgradeResumed'; gateways: readonly UpgradedGateway[]; step: UpgradeStep; withoutDrain: boolean }
+  | { type: 'UpgradeEnded'; end: 'complete' | 'called-off' }
+>;
 
 export type UpgradeRefusal = 'another-upgrade' | 'no-upgrade' | 'nothing-to-upgrade';
-
-/** The state is the latest upgrade, or null. */
-export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | null, UpgradeRefusal> = {
-  zero: null,
-  decide,
-  evolve,
-  schemas: {
-    UpgradeBegun: 1,
-    UpgradeStepBegun: 1,
-    GatewayUpgraded: 1,
-    UpgradeStopped: 1,
-    UpgradeResumed: 1,
-    UpgradeEnded: 1,
-  },
-};
 
 /** The gateway whose turn it is, even while the upgrade is stopped; null if none is in progress. */
 export const turnOf = (upgrade: Upgrade | null): UpgradedGateway | null =>
@@ -129,76 +99,87 @@ const RESUMED_AT: Readonly<Record<UpgradeStep, UpgradeStep>> = {
   accept: 'accept',
 };
 
-type Decided = Decision<UpgradeEvent, UpgradeRefusal>;
+/** The state is the latest upgrade, or null. */
+export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | null, UpgradeRefusal> = {
+  zero: null,
+  schemas: {
+    UpgradeBegun: 1,
+    UpgradeStepBegun: 1,
+    GatewayUpgraded: 1,
+    UpgradeStopped: 1,
+    UpgradeResumed: 1,
+    UpgradeEnded: 1,
+  },
 
-function decide(command: UpgradeCommand, upgrade: Upgrade | null): Decided {
-  const { at } = command;
-  const turn = turnOf(upgrade);
-  if (command.type === 'BeginUpgrade') {
-    const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
-    if (turn !== null)
-      return upgrade?.state === 'running' && upgrade.version === version
-        ? accept()
-        : refuse('another-upgrade');
-    if (gateways.length === 0) return refuse('nothing-to-upgrade');
-    return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
-  }
-  if (upgrade === null || turn === null)
-    return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
-  const { name } = turn;
-  const isStale =
-    'revision' in command && (command.revision !== upgrade.revision || upgrade.state !== 'running');
-  if (isStale) return accept();
-  switch (command.type) {
-    case 'AdvanceUpgrade': {
-      const step = UPGRADE_STEPS[UPGRADE_STEPS.indexOf(upgrade.step) + 1];
-      if (step) return accept({ type: 'UpgradeStepBegun', name, step, way: command.way, at });
-      const upgraded = { type: 'GatewayUpgraded', name, version: upgrade.version, at } as const;
-      return accept(upgraded, ...completed(upgrade.gateways.length - upgrade.done - 1, at));
+  decide(command, upgrade) {
+    const { at } = command;
+    const turn = turnOf(upgrade);
+    if (command.type === 'BeginUpgrade') {
+      const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
+      if (turn !== null)
+        return upgrade?.state === 'running' && upgrade.version === version
+          ? accept()
+          : refuse('another-upgrade');
+      if (gateways.length === 0) return refuse('nothing-to-upgrade');
+      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
     }
-    case 'StopUpgrade':
-      return accept({ type: 'UpgradeStopped', name, step: upgrade.step, cause: command.cause, at });
-    case 'ResumeUpgrade': {
-      if (upgrade.state === 'running') return accept();
-      const { members } = command;
-      const gateways = upgrade.gateways.filter(
-        ({ node }, index) => index < upgrade.done || members.includes(node),
-      );
-      const step = members.includes(turn.node) ? RESUMED_AT[upgrade.step] : 'wait';
-      const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
-      const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
-      return accept(resumed, ...completed(gateways.length - upgrade.done, at));
+    if (upgrade === null || turn === null)
+      return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
+    const { name } = turn;
+    const isStale =
+      'revision' in command && (command.revision !== upgrade.revision || upgrade.state !== 'running');
+    if (isStale) return accept();
+    switch (command.type) {
+      case 'AdvanceUpgrade': {
+        const step = UPGRADE_STEPS[UPGRADE_STEPS.indexOf(upgrade.step) + 1];
+        if (step) return accept({ type: 'UpgradeStepBegun', name, step, way: command.way, at });
+        const upgraded = { type: 'GatewayUpgraded', name, version: upgrade.version, at } as const;
+        return accept(upgraded, ...completed(upgrade.gateways.length - upgrade.done - 1, at));
+      }
+      case 'StopUpgrade':
+        return accept({ type: 'UpgradeStopped', name, step: upgrade.step, cause: command.cause, at });
+      case 'ResumeUpgrade': {
+        if (upgrade.state === 'running') return accept();
+        const { members } = command;
+        const gateways = upgrade.gateways.filter(
+          ({ node }, index) => index < upgrade.done || members.includes(node),
+        );
+        const step = members.includes(turn.node) ? RESUMED_AT[upgrade.step] : 'wait';
+        const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
+        const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
+        return accept(resumed, ...completed(gateways.length - upgrade.done, at));
+      }
+      case 'CallOffUpgrade':
+        return accept({ type: 'UpgradeEnded', end: 'called-off', at });
     }
-    case 'CallOffUpgrade':
-      return accept({ type: 'UpgradeEnded', end: 'called-off', at });
-  }
-}
+  },
+
+  evolve(upgrade, event) {
+    const counted = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
+    if (event.type === 'UpgradeBegun') {
+      const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
+      const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
+      return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
+    }
+    if (upgrade === null) return null;
+    const before = { ...upgrade, ...counted };
+    switch (event.type) {
+      case 'UpgradeStepBegun':
+        return { ...before, step: event.step, way: event.way };
+      case 'GatewayUpgraded':
+        return { ...before, done: upgrade.done + 1, step: 'wait', way: null };
+      case 'UpgradeStopped':
+        return { ...before, state: 'stopped', cause: event.cause };
+      case 'UpgradeResumed': {
+        const { gateways, step, withoutDrain } = event;
+        const way = step === 'wait' ? null : upgrade.way;
+        return { ...before, state: 'running', cause: '', gateways, step, way, withoutDrain };
+      }
+      case 'UpgradeEnded':
+        return { ...before, state: event.end };
+    }
+  },
+};
 
 const completed = (left: number, at: Instant): UpgradeEvent[] =>
   left === 0 ? [{ type: 'UpgradeEnded', end: 'complete', at }] : [];
-
-function evolve(upgrade: Upgrade | null, event: UpgradeEvent): Upgrade | null {
-  const counted = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
-  if (event.type === 'UpgradeBegun') {
-    const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
-    const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
-    return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
-  }
-  if (upgrade === null) return null;
-  const before = { ...upgrade, ...counted };
-  switch (event.type) {
-    case 'UpgradeStepBegun':
-      return { ...before, step: event.step, way: event.way };
-    case 'GatewayUpgraded':
-      return { ...before, done: upgrade.done + 1, step: 'wait', way: null };
-    case 'UpgradeStopped':
-      return { ...before, state: 'stopped', cause: event.cause };
-    case 'UpgradeResumed': {
-      const { gateways, step, withoutDrain } = event;
-      const way = step === 'wait' ? null : upgrade.way;
-      return { ...before, state: 'running', cause: '', gateways, step, way, withoutDrain };
-    }
-    case 'UpgradeEnded':
-      return { ...before, state: event.end };
-  }
-}

@@ -14,7 +14,14 @@ export type Decision<Event, Refusal extends string> =
 /** Wall-clock time in milliseconds since the Unix epoch. */
 export type Instant = number;
 
-export interface Decider<Command, Event extends { readonly type: string }, State, Refusal extends string> {
+/** A command or an event, or a union of them: its own fields, read-only, and the time at which it was issued. */
+export type Timed<Fields> = Readonly<Fields> & { readonly at: Instant };
+
+interface Typed {
+  readonly type: string;
+}
+
+export interface Decider<Command, Event extends Typed, State, Refusal extends string = never> {
   /** State of a stream without events. */
   readonly zero: State;
   decide(command: Command, state: State): Decision<Event, Refusal>;
@@ -45,11 +52,8 @@ export class EventFormatError extends Error {
   readonly code = 'unknown-event';
 }
 
-export function encodeEvent<Event extends { readonly type: string }>(
-  decider: {
-    readonly schemas: Readonly<Record<Event['type'], number>>;
-    schemaOf?(event: Event): number;
-  },
+export function encodeEvent<Event extends Typed>(
+  decider: Pick<Decider<never, Event, unknown>, 'schemas' | 'schemaOf'>,
   event: Event,
 ): EncodedEvent {
   const { type, ...fields } = event;
@@ -58,7 +62,7 @@ export function encodeEvent<Event extends { readonly type: string }>(
 }
 
 /** Throws EventFormatError for a kind or schema version written by a newer release. */
-export function decodeEvent<Event extends { readonly type: string }>(
+export function decodeEvent<Event extends Typed>(
   decider: { readonly schemas: Readonly<Record<Event['type'], number>> },
   stored: EncodedEvent,
 ): Event {
@@ -72,7 +76,7 @@ export function decodeEvent<Event extends { readonly type: string }>(
 }
 
 /** Folds a stream's recorded events into its state. */
-export function foldStream<Command, Event extends { readonly type: string }, State, Refusal extends string>(
+export function foldStream<Command, Event extends Typed, State, Refusal extends string>(
   decider: Decider<Command, Event, State, Refusal>,
   stored: Iterable<EncodedEvent>,
 ): State {

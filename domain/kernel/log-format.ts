@@ -6,7 +6,7 @@
  * (`test/unit/domain/log-format.test.ts` finds omissions). The first use of a format is recorded as LogFormatRaised,
  * after which a version that cannot read it must stop using the log.
  */
-import { accept, type Decider, type Instant } from './decider.ts';
+import { accept, type Decider, type Timed } from './decider.ts';
 
 export const LOG_FORMAT_STREAM = 'log-format';
 
@@ -100,21 +100,16 @@ export function formatOf({
   return index === -1 ? null : index + 1;
 }
 
-export interface RaiseLogFormat {
-  readonly type: 'RaiseLogFormat';
-  readonly format: number;
-  readonly at: Instant;
-}
+export type RaiseLogFormat = Timed<{ type: 'RaiseLogFormat'; format: number }>;
 
-export interface LogFormatRaised {
-  readonly type: 'LogFormatRaised';
+export type LogFormatRaised = Timed<{
+  type: 'LogFormatRaised';
   /** From here on, the log may contain forms up to this format. */
-  readonly format: number;
-  readonly at: Instant;
-}
+  format: number;
+}>;
 
 /** The state is the log's current format, which never decreases. */
-export const logFormatDecider: Decider<RaiseLogFormat, LogFormatRaised, number, never> = {
+export const logFormatDecider: Decider<RaiseLogFormat, LogFormatRaised, number> = {
   zero: 1,
   decide: ({ format, at }, reached) =>
     format > reached ? accept({ type: 'LogFormatRaised', format, at }) : accept(),

@@ -4,7 +4,7 @@
  *
  * Stream `held-digest`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const HELD_DIGEST_STREAM = 'held-digest';
 
@@ -26,19 +26,16 @@ export interface WallTime {
   readonly time: string;
 }
 
-interface DigestChange {
-  readonly settings: DigestSettings | null;
-  readonly setAt: WallTime;
-}
-
-export type HeldDigestCommand =
+export type HeldDigestCommand = Timed<
   /** `setAt` is the local time of the change. Null `settings` disable the digest. */
-  | ({ readonly type: 'SetHeldDigest'; readonly at: Instant } & DigestChange)
-  | { readonly type: 'TellHeld'; readonly day: string; readonly mails: number; readonly at: Instant };
+  | { type: 'SetHeldDigest'; settings: DigestSettings | null; setAt: WallTime }
+  | { type: 'TellHeld'; day: string; mails: number }
+>;
 
-export type HeldDigestEvent =
-  | ({ readonly type: 'HeldDigestSet'; readonly at: Instant } & DigestChange)
-  | { readonly type: 'HeldDigestSent'; readonly day: string; readonly mails: number; readonly at: Instant };
+export type HeldDigestEvent = Timed<
+  | { type: 'HeldDigestSet'; settings: DigestSettings | null; setAt: WallTime }
+  | { type: 'HeldDigestSent'; day: string; mails: number }
+>;
 
 export interface HeldDigest {
   readonly settings: DigestSettings | null;
@@ -48,7 +45,24 @@ export interface HeldDigest {
 
 export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, HeldDigest, 'malformed'> = {
   zero: { settings: null, day: '' },
-  decide,
+  schemas: { HeldDigestSet: 1, HeldDigestSent: 1 },
+
+  decide(command, state) {
+    if (command.type === 'TellHeld') {
+      const { day, mails, at } = command;
+      if (state.settings === null || day <= state.day) return accept();
+      return accept({ type: 'HeldDigestSent', day, mails, at });
+    }
+    const { settings, setAt, at } = command;
+    if (settings !== null) {
+      const isTime = /^(?:[01]\d|2[0-3]):[0-5]\d$/.test(settings.time);
+      if (!isTime || settings.to.length === 0 || settings.to.length > ADDRESSES_MAX)
+        return refuse('malformed');
+    }
+    if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
+    return accept({ type: 'HeldDigestSet', settings, setAt, at });
+  },
+
   evolve(state, event) {
     if (event.type === 'HeldDigestSent') return { ...state, day: event.day };
     const { settings, setAt } = event;
@@ -56,23 +70,7 @@ export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, Held
     const isOver = settings !== null && setAt.time >= settings.time;
     return { settings, day: isOver && setAt.day > state.day ? setAt.day : state.day };
   },
-  schemas: { HeldDigestSet: 1, HeldDigestSent: 1 },
 };
-
-function decide(command: HeldDigestCommand, state: HeldDigest): Decision<HeldDigestEvent, 'malformed'> {
-  if (command.type === 'TellHeld') {
-    const { day, mails, at } = command;
-    if (state.settings === null || day <= state.day) return accept();
-    return accept({ type: 'HeldDigestSent', day, mails, at });
-  }
-  const { settings, setAt, at } = command;
-  if (settings !== null) {
-    const isTime = /^(?:[01]\d|2[0-3]):[0-5]\d$/.test(settings.time);
-    if (!isTime || settings.to.length === 0 || settings.to.length > ADDRESSES_MAX) return refuse('malformed');
-  }
-  if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
-  return accept({ type: 'HeldDigestSet', settings, setAt, at });
-}
 
 export const isDigestDue = ({ settings, day }: HeldDigest, now: WallTime): boolean =>
   settings !== null && now.day > day && now.time >= settings.time;

@@ -5,7 +5,7 @@
  * Streams `mail/<spoolId>` and `mail/to-<domain>`. The decider has no state: only the directory on disk shows whether a
  * message still exists.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const mailStream = (spoolId: string): string => `mail/${spoolId}`;
 /** The stream for actions on all queued messages for a domain. */
@@ -37,22 +37,21 @@ export type MailAct =
   | ({ readonly type: 'HeldMailDropped' } & ActionTarget);
 
 /** An action on all queued messages for recipients in a domain. */
-export interface DomainQueueActed {
-  readonly type: 'DomainQueueActed';
-  readonly act: 'retry' | 'stop' | 'resume' | 'remove' | 'giveBack';
+export type DomainQueueActed = Timed<{
+  type: 'DomainQueueActed';
+  act: 'retry' | 'stop' | 'resume' | 'remove' | 'giveBack';
   /** `example.org`, or `.example.org` to include subdomains. */
-  readonly domain: string;
+  domain: string;
   /** The number of messages that were queued on the gateway that received the request. */
-  readonly mails: number;
-  readonly at: Instant;
-}
+  mails: number;
+}>;
 
 export interface RecordAct {
   readonly type: 'RecordAct';
   readonly act: MailAct | DomainQueueActed;
 }
 
-export const mailActsDecider: Decider<RecordAct, MailAct | DomainQueueActed, null, never> = {
+export const mailActsDecider: Decider<RecordAct, MailAct | DomainQueueActed, null> = {
   zero: null,
   decide: ({ act }) =>
     accept(

@@ -9,7 +9,7 @@
  */
 
 import { commandWord } from '#domain/formats/mime/subject.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Action } from './actions.ts';
 import { CONDITION_KINDS, schemaOfCondition } from './condition.ts';
 import type { Rule } from './rule.ts';
@@ -47,27 +47,24 @@ export const RULE_SET_SCHEMA = Math.max(
   ...Object.values(CONDITION_KINDS).map(({ since }) => since),
 );
 
-export type RuleSetCommand =
-  | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleSet; readonly at: Instant }
-  | { readonly type: 'DiscardRuleBookDraft'; readonly at: Instant }
+export type RuleSetCommand = Timed<
+  | { type: 'SaveRuleBookDraft'; book: RuleSet }
+  | { type: 'DiscardRuleBookDraft' }
   /** `seen` is the save time of the draft that the caller reviewed. */
-  | { readonly type: 'PublishRuleBookDraft'; readonly seen?: Instant | undefined; readonly at: Instant }
+  | { type: 'PublishRuleBookDraft'; seen?: Instant | undefined }
   /** A null `from` cancels the schedule. */
-  | {
-      readonly type: 'ScheduleRuleBookDraft';
-      readonly seen?: Instant | undefined;
-      readonly from: Instant | null;
-      readonly at: Instant;
-    }
-  | { readonly type: 'PublishRuleBookWhenDue'; readonly at: Instant }
+  | { type: 'ScheduleRuleBookDraft'; seen?: Instant | undefined; from: Instant | null }
+  | { type: 'PublishRuleBookWhenDue' }
   /** Republishes the previous rule set. Any draft is kept. */
-  | { readonly type: 'UndoRuleBook'; readonly at: Instant };
+  | { type: 'UndoRuleBook' }
+>;
 
-export type RuleSetEvent =
-  | { readonly type: 'RuleBookDraftSaved'; readonly book: RuleSet; readonly at: Instant }
-  | { readonly type: 'RuleBookDraftDiscarded'; readonly at: Instant }
-  | { readonly type: 'RuleBookDraftScheduled'; readonly from: Instant | null; readonly at: Instant }
-  | { readonly type: 'RuleBookPublished'; readonly book: RuleSet; readonly at: Instant };
+export type RuleSetEvent = Timed<
+  | { type: 'RuleBookDraftSaved'; book: RuleSet }
+  | { type: 'RuleBookDraftDiscarded' }
+  | { type: 'RuleBookDraftScheduled'; from: Instant | null }
+  | { type: 'RuleBookPublished'; book: RuleSet }
+>;
 
 export type RuleSetRefusal =
   | 'malformed'
@@ -83,20 +80,6 @@ export interface RuleSetRecord {
   /** The previously published rule set, if any. */
   readonly before?: RuleSet | undefined;
 }
-
-export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
-  zero: { published: null, draft: null },
-  decide,
-  evolve,
-  schemas: {
-    RuleBookDraftSaved: RULE_SET_SCHEMA,
-    RuleBookDraftDiscarded: 1,
-    RuleBookDraftScheduled: 1,
-    RuleBookPublished: RULE_SET_SCHEMA,
-  },
-  // A rule set that uses no new features can be published during a rolling upgrade.
-  schemaOf: (event) => ('book' in event ? schemaOfRuleSet(event.book) : 1),
-};
 
 /** The rule set keys of schema version 1. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
@@ -128,50 +111,64 @@ function schemaOfRule({ when, passes }: Rule): number {
   return Math.max(schemaOfCondition(when), isNew ? WITH_EXTENSIONS : 1, hasWebmail ? WITH_WEBMAIL : 1);
 }
 
-function decide(command: RuleSetCommand, record: RuleSetRecord): Decision<RuleSetEvent, RuleSetRefusal> {
-  const { draft } = record;
-  const { at } = command;
-  const from = draft?.from ?? null;
-  if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
-  switch (command.type) {
-    case 'SaveRuleBookDraft': {
-      if (from !== null) return refuse('draft-is-scheduled');
-      const parsed = parseRuleSet(command.book);
-      if ('problems' in parsed) return refuse('malformed');
-      return accept({ type: 'RuleBookDraftSaved', book: parsed.book, at: command.at });
-    }
-    case 'DiscardRuleBookDraft':
-      return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
-    case 'PublishRuleBookDraft':
-      if (record.draft === null) return refuse('no-draft');
-      return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
-    case 'ScheduleRuleBookDraft':
-      if (draft === null) return refuse('no-draft');
-      if (command.from === from) return accept();
-      if (command.from !== null && command.from <= at) return refuse('time-is-past');
-      return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
-    case 'PublishRuleBookWhenDue':
-      return draft && from !== null && from <= at
-        ? accept({ type: 'RuleBookPublished', book: draft.book, at })
-        : accept();
-    case 'UndoRuleBook': {
-      if (!record.before) return refuse('nothing-before');
-      if (from !== null) return refuse('draft-is-scheduled');
-      const draftEvents: RuleSetEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
-      return accept({ type: 'RuleBookPublished', book: record.before, at }, ...draftEvents);
-    }
-  }
-}
+export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
+  zero: { published: null, draft: null },
+  schemas: {
+    RuleBookDraftSaved: RULE_SET_SCHEMA,
+    RuleBookDraftDiscarded: 1,
+    RuleBookDraftScheduled: 1,
+    RuleBookPublished: RULE_SET_SCHEMA,
+  },
+  // A rule set that uses no new features can be published during a rolling upgrade.
+  schemaOf: (event) => ('book' in event ? schemaOfRuleSet(event.book) : 1),
 
-function evolve(record: RuleSetRecord, event: RuleSetEvent): RuleSetRecord {
-  switch (event.type) {
-    case 'RuleBookDraftSaved':
-      return { ...record, draft: { book: event.book, at: event.at } };
-    case 'RuleBookDraftDiscarded':
-      return { ...record, draft: null };
-    case 'RuleBookDraftScheduled':
-      return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
-    case 'RuleBookPublished':
-      return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
-  }
-}
+  decide(command, record) {
+    const { draft } = record;
+    const { at } = command;
+    const from = draft?.from ?? null;
+    if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
+    switch (command.type) {
+      case 'SaveRuleBookDraft': {
+        if (from !== null) return refuse('draft-is-scheduled');
+        const parsed = parseRuleSet(command.book);
+        if ('problems' in parsed) return refuse('malformed');
+        return accept({ type: 'RuleBookDraftSaved', book: parsed.book, at: command.at });
+      }
+      case 'DiscardRuleBookDraft':
+        return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
+      case 'PublishRuleBookDraft':
+        if (record.draft === null) return refuse('no-draft');
+        return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
+      case 'ScheduleRuleBookDraft':
+        if (draft === null) return refuse('no-draft');
+        if (command.from === from) return accept();
+        if (command.from !== null && command.from <= at) return refuse('time-is-past');
+        return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
+      case 'PublishRuleBookWhenDue':
+        return draft && from !== null && from <= at
+          ? accept({ type: 'RuleBookPublished', book: draft.book, at })
+          : accept();
+      case 'UndoRuleBook': {
+        if (!record.before) return refuse('nothing-before');
+        if (from !== null) return refuse('draft-is-scheduled');
+        const draftEvents: RuleSetEvent[] = draft
+          ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }]
+          : [];
+        return accept({ type: 'RuleBookPublished', book: record.before, at }, ...draftEvents);
+      }
+    }
+  },
+
+  evolve(record, event) {
+    switch (event.type) {
+      case 'RuleBookDraftSaved':
+        return { ...record, draft: { book: event.book, at: event.at } };
+      case 'RuleBookDraftDiscarded':
+        return { ...record, draft: null };
+      case 'RuleBookDraftScheduled':
+        return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
+      case 'RuleBookPublished':
+        return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
+    }
+  },
+};

@@ -4,7 +4,7 @@
  * Stream `client-certificates/<directory>`, which records only changes. The certificates themselves have their own
  * streams. They are trusted only for mail to that user, and only while the directory is connected.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
 export const clientCertificatesStream = (directory: string): string => `client-certificates/${directory}`;
 
@@ -20,26 +20,16 @@ export interface Holder {
   readonly certificates: readonly string[];
 }
 
-export interface RecordClientCertificates {
-  readonly type: 'RecordClientCertificates';
+export type RecordClientCertificates = Timed<{
+  type: 'RecordClientCertificates';
   /** No more than HOLDERS_MAX. */
-  readonly holders: readonly Holder[];
-  readonly at: Instant;
-}
+  holders: readonly Holder[];
+}>;
 
-export interface ClientCertificatesRead {
-  readonly type: 'ClientCertificatesRead';
-  readonly holders: readonly Holder[];
-  readonly at: Instant;
-}
+export type ClientCertificatesRead = Timed<{ type: 'ClientCertificatesRead'; holders: readonly Holder[] }>;
 
 /** Stateless: each holder replaces everything recorded earlier for that address. */
-export const clientCertificatesDecider: Decider<
-  RecordClientCertificates,
-  ClientCertificatesRead,
-  null,
-  never
-> = {
+export const clientCertificatesDecider: Decider<RecordClientCertificates, ClientCertificatesRead, null> = {
   zero: null,
   decide: ({ holders, at }) =>
     holders.length === 0 ? accept() : accept({ type: 'ClientCertificatesRead', holders, at }),

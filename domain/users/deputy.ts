@@ -7,7 +7,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const deputyStream = (address: string): string => `deputy/${addressKey(address)}`;
@@ -28,13 +28,9 @@ export interface Delegation {
   readonly withPrivate: boolean;
 }
 
-export type DeputyCommand =
-  | ({ readonly type: 'AppointDeputy'; readonly at: Instant } & Delegation)
-  | { readonly type: 'DismissDeputy'; readonly at: Instant };
+export type DeputyCommand = Timed<({ type: 'AppointDeputy' } & Delegation) | { type: 'DismissDeputy' }>;
 
-export type DeputyEvent =
-  | ({ readonly type: 'DeputyAppointed'; readonly at: Instant } & Delegation)
-  | { readonly type: 'DeputyDismissed'; readonly at: Instant };
+export type DeputyEvent = Timed<({ type: 'DeputyAppointed' } & Delegation) | { type: 'DeputyDismissed' }>;
 
 export type DeputyRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
 
@@ -43,24 +39,24 @@ export type DeputyState = Delegation | null;
 
 export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, DeputyRefusal> = {
   zero: null,
-  decide,
-  evolve: (_, event) => (event.type === 'DeputyAppointed' ? delegationOf(event) : null),
   schemas: { DeputyAppointed: 1, DeputyDismissed: 1 },
-};
 
-function decide(command: DeputyCommand, state: DeputyState): Decision<DeputyEvent, DeputyRefusal> {
-  const { at } = command;
-  if (command.type === 'DismissDeputy')
-    return state === null || state.until <= at
-      ? refuse('no-deputy')
-      : accept({ type: 'DeputyDismissed', at });
-  const delegation = delegationOf(command);
-  const { address, deputy, from, until } = delegation;
-  if (addressKey(address) === addressKey(deputy)) return refuse('own-deputy');
-  if (until <= from || until <= at || until - from > DURATION_MS_MAX) return refuse('no-such-time');
-  const isSame = state !== null && JSON.stringify(state) === JSON.stringify(delegation);
-  return isSame ? accept() : accept({ type: 'DeputyAppointed', ...delegation, at });
-}
+  decide(command, state) {
+    const { at } = command;
+    if (command.type === 'DismissDeputy')
+      return state === null || state.until <= at
+        ? refuse('no-deputy')
+        : accept({ type: 'DeputyDismissed', at });
+    const delegation = delegationOf(command);
+    const { address, deputy, from, until } = delegation;
+    if (addressKey(address) === addressKey(deputy)) return refuse('own-deputy');
+    if (until <= from || until <= at || until - from > DURATION_MS_MAX) return refuse('no-such-time');
+    const isSame = state !== null && JSON.stringify(state) === JSON.stringify(delegation);
+    return isSame ? accept() : accept({ type: 'DeputyAppointed', ...delegation, at });
+  },
+
+  evolve: (_, event) => (event.type === 'DeputyAppointed' ? delegationOf(event) : null),
+};
 
 function delegationOf(source: Delegation): Delegation {
   const { address, deputy, from, until, keepsMail, withPrivate } = source;

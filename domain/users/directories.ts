@@ -7,7 +7,14 @@
  */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 // Live lookups: which addresses are looked up, how long results are cached, and what happens to a message while the
 // directory is unreachable. Pure.
@@ -171,22 +178,19 @@ export interface Directory {
   readonly condition: DirectoryCondition;
 }
 
-interface ConditionReport {
-  readonly name: string;
-  readonly condition: DirectoryCondition;
-}
+export type DirectoriesCommand = Timed<
+  | { type: 'SetDirectory'; settings: DirectorySettings }
+  | { type: 'RemoveDirectory'; name: string }
+  | { type: 'StartDirectory'; name: string }
+  | { type: 'TellDirectoryCondition'; name: string; condition: DirectoryCondition }
+>;
 
-export type DirectoriesCommand =
-  | { readonly type: 'SetDirectory'; readonly settings: DirectorySettings; readonly at: Instant }
-  | { readonly type: 'RemoveDirectory'; readonly name: string; readonly at: Instant }
-  | { readonly type: 'StartDirectory'; readonly name: string; readonly at: Instant }
-  | ({ readonly type: 'TellDirectoryCondition'; readonly at: Instant } & ConditionReport);
-
-export type DirectoriesEvent =
-  | { readonly type: 'DirectorySet'; readonly settings: DirectorySettings; readonly at: Instant }
-  | { readonly type: 'DirectoryRemoved'; readonly name: string; readonly at: Instant }
-  | { readonly type: 'DirectoryStarted'; readonly name: string; readonly at: Instant }
-  | ({ readonly type: 'DirectoryConditionTold'; readonly at: Instant } & ConditionReport);
+export type DirectoriesEvent = Timed<
+  | { type: 'DirectorySet'; settings: DirectorySettings }
+  | { type: 'DirectoryRemoved'; name: string }
+  | { type: 'DirectoryStarted'; name: string }
+  | { type: 'DirectoryConditionTold'; name: string; condition: DirectoryCondition }
+>;
 
 export type DirectoriesRefusal = 'malformed' | 'no-such-directory' | 'list-of-another-directory' | 'too-many';
 
@@ -206,28 +210,49 @@ export const directoriesDecider: Decider<
   DirectoriesRefusal
 > = {
   zero: new Map(),
-  decide,
-  evolve,
   schemas: { DirectorySet: 1, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 }, // legacy name
-};
 
-function decide(
-  command: DirectoriesCommand,
-  directories: Directories,
-): Decision<DirectoriesEvent, DirectoriesRefusal> {
-  const { at } = command;
-  if (command.type === 'SetDirectory') return decideSettings(command.settings, directories, at);
-  const { name } = command;
-  const known = directoryNamed(directories, name);
-  if (command.type === 'RemoveDirectory')
-    return known === null ? accept() : accept({ type: 'DirectoryRemoved', name, at });
-  if (known === null) return refuse('no-such-directory');
-  if (command.type === 'StartDirectory')
-    return known.isStarted ? accept() : accept({ type: 'DirectoryStarted', name, at });
-  const condition = truncateReasons(command.condition);
-  if (isSameCondition(known.condition, condition)) return accept();
-  return accept({ type: 'DirectoryConditionTold', name, condition, at });
-}
+  decide(command, directories) {
+    const { at } = command;
+    if (command.type === 'SetDirectory') return decideSettings(command.settings, directories, at);
+    const { name } = command;
+    const known = directoryNamed(directories, name);
+    if (command.type === 'RemoveDirectory')
+      return known === null ? accept() : accept({ type: 'DirectoryRemoved', name, at });
+    if (known === null) return refuse('no-such-directory');
+    if (command.type === 'StartDirectory')
+      return known.isStarted ? accept() : accept({ type: 'DirectoryStarted', name, at });
+    const condition = truncateReasons(command.condition);
+    if (isSameCondition(known.condition, condition)) return accept();
+    return accept({ type: 'DirectoryConditionTold', name, condition, at });
+  },
+
+  evolve(before, event) {
+    const after = new Map(before);
+    if (event.type === 'DirectorySet') {
+      // Parsing fills in defaults for fields added since the event was recorded.
+      const settings = directorySchema.parse(event.settings);
+      const known = directoryNamed(before, settings.name);
+      const isStarted = known?.isStarted === true && hasSameScope(known.settings, settings);
+      return after.set(directoryKey(settings.name), {
+        settings,
+        isStarted,
+        condition: known?.condition ?? { kind: 'well' },
+      });
+    }
+    const key = directoryKey(event.name);
+    const known = before.get(key);
+    if (event.type === 'DirectoryRemoved') after.delete(key);
+    else if (known)
+      after.set(
+        key,
+        event.type === 'DirectoryStarted'
+          ? { ...known, isStarted: true }
+          : { ...known, condition: event.condition },
+      );
+    return after;
+  },
+};
 
 function decideSettings(
   input: DirectorySettings,
@@ -254,32 +279,6 @@ function decideSettings(
   if (known === null && directories.size >= DIRECTORIES_MAX) return refuse('too-many');
   if (JSON.stringify(known?.settings) === JSON.stringify(settings)) return accept();
   return accept({ type: 'DirectorySet', settings, at });
-}
-
-function evolve(before: Directories, event: DirectoriesEvent): Directories {
-  const after = new Map(before);
-  if (event.type === 'DirectorySet') {
-    // Parsing fills in defaults for fields added since the event was recorded.
-    const settings = directorySchema.parse(event.settings);
-    const known = directoryNamed(before, settings.name);
-    const isStarted = known?.isStarted === true && hasSameScope(known.settings, settings);
-    return after.set(directoryKey(settings.name), {
-      settings,
-      isStarted,
-      condition: known?.condition ?? { kind: 'well' },
-    });
-  }
-  const key = directoryKey(event.name);
-  const known = before.get(key);
-  if (event.type === 'DirectoryRemoved') after.delete(key);
-  else if (known)
-    after.set(
-      key,
-      event.type === 'DirectoryStarted'
-        ? { ...known, isStarted: true }
-        : { ...known, condition: event.condition },
-    );
-  return after;
 }
 
 /** A change to what is read, or to who gets a seat, must be previewed again before it takes effect. */

@@ -4,7 +4,7 @@
  *
  * Stream `directory-certificates`.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
 export const DIRECTORY_CERTIFICATES_STREAM = 'directory-certificates';
 
@@ -18,26 +18,23 @@ interface WrittenEntry {
   readonly removed: readonly string[];
 }
 
-export interface RecordWrittenCertificates {
-  readonly type: 'RecordWrittenCertificates';
-  readonly server: string;
-  readonly entries: readonly WrittenEntry[];
-  readonly at: Instant;
-}
+export type RecordWrittenCertificates = Timed<{
+  type: 'RecordWrittenCertificates';
+  server: string;
+  entries: readonly WrittenEntry[];
+}>;
 
-export interface DirectoryCertificatesWritten {
-  readonly type: 'DirectoryCertificatesWritten';
-  readonly server: string;
-  readonly entries: readonly WrittenEntry[];
-  readonly at: Instant;
-}
+export type DirectoryCertificatesWritten = Timed<{
+  type: 'DirectoryCertificatesWritten';
+  server: string;
+  entries: readonly WrittenEntry[];
+}>;
 
 /** Stateless: the events are for the audit log only. */
 export const directoryCertificatesDecider: Decider<
   RecordWrittenCertificates,
   DirectoryCertificatesWritten,
-  null,
-  never
+  null
 > = {
   zero: null,
   decide({ server, entries, at }) {

@@ -3,7 +3,7 @@
  *
  * Stream `mail-domain/<domain>`, with the domain in canonical form (lower-case A-labels).
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { FIRST_ORGANISATION } from './organisation.ts';
 
@@ -26,33 +26,29 @@ export const RECIPIENT_CHECKS = ['mail-server', 'people', 'none'] as const;
 export type RecipientCheck = (typeof RECIPIENT_CHECKS)[number];
 export const DEFAULT_RECIPIENT_CHECK: RecipientCheck = 'mail-server';
 
-export type MailDomainCommand =
+export type MailDomainCommand = Timed<
   | {
-      readonly type: 'AddMailDomain';
-      readonly domain: string;
-      readonly settings: MailDomainSettings;
+      type: 'AddMailDomain';
+      domain: string;
+      settings: MailDomainSettings;
       /** Defaults to the first organisation. */
-      readonly organisation?: string;
-      readonly at: Instant;
+      organisation?: string;
     }
-  | { readonly type: 'ChooseOrganisation'; readonly organisation: string; readonly at: Instant }
-  | { readonly type: 'ChangeMailDomain'; readonly settings: MailDomainSettings; readonly at: Instant }
-  | { readonly type: 'ChooseRecipientCheck'; readonly check: RecipientCheck; readonly at: Instant }
-  | { readonly type: 'ChoosePublication'; readonly published: boolean; readonly at: Instant }
-  | { readonly type: 'RemoveMailDomain'; readonly at: Instant };
+  | { type: 'ChooseOrganisation'; organisation: string }
+  | { type: 'ChangeMailDomain'; settings: MailDomainSettings }
+  | { type: 'ChooseRecipientCheck'; check: RecipientCheck }
+  | { type: 'ChoosePublication'; published: boolean }
+  | { type: 'RemoveMailDomain' }
+>;
 
-export type MailDomainEvent =
-  | {
-      readonly type: 'MailDomainAdded';
-      readonly domain: string;
-      readonly settings: MailDomainSettings;
-      readonly at: Instant;
-    }
-  | { readonly type: 'OrganisationChosen'; readonly organisation: string; readonly at: Instant }
-  | { readonly type: 'MailDomainChanged'; readonly settings: MailDomainSettings; readonly at: Instant }
-  | { readonly type: 'RecipientCheckChosen'; readonly check: RecipientCheck; readonly at: Instant }
-  | { readonly type: 'PublicationChosen'; readonly published: boolean; readonly at: Instant }
-  | { readonly type: 'MailDomainRemoved'; readonly at: Instant };
+export type MailDomainEvent = Timed<
+  | { type: 'MailDomainAdded'; domain: string; settings: MailDomainSettings }
+  | { type: 'OrganisationChosen'; organisation: string }
+  | { type: 'MailDomainChanged'; settings: MailDomainSettings }
+  | { type: 'RecipientCheckChosen'; check: RecipientCheck }
+  | { type: 'PublicationChosen'; published: boolean }
+  | { type: 'MailDomainRemoved' }
+>;
 
 export type MailDomainRefusal = 'already-ours' | 'not-ours' | 'not-a-domain';
 
@@ -70,10 +66,12 @@ export type MailDomain =
       readonly published?: boolean;
     };
 
+/** RFC 5321 §2.3.5, RFC 1035 §2.3.4: labels of 1–63 letters, digits, hyphens; 253 octets in all; lower case. */
+const CANONICAL_DOMAIN =
+  /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/;
+
 export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, MailDomain, MailDomainRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     MailDomainAdded: 1,
     OrganisationChosen: 1,
@@ -82,66 +80,62 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
     PublicationChosen: 1,
     MailDomainRemoved: 1,
   },
-};
 
-/** RFC 5321 §2.3.5, RFC 1035 §2.3.4: labels of 1–63 letters, digits, hyphens; 253 octets in all; lower case. */
-const CANONICAL_DOMAIN =
-  /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/;
-
-function decide(command: MailDomainCommand, state: MailDomain): Decision<MailDomainEvent, MailDomainRefusal> {
-  if (command.type === 'AddMailDomain') {
-    if (state.status === 'ours') return refuse('already-ours');
-    if (!CANONICAL_DOMAIN.test(command.domain)) return refuse('not-a-domain');
-    const settings = settingsOf(command.settings);
-    const { domain, organisation = FIRST_ORGANISATION, at } = command;
-    const events: MailDomainEvent[] = [{ type: 'MailDomainAdded', domain, settings, at }];
-    // Set atomically, so that another organisation's rules never apply to the domain's mail.
-    if (organisation !== FIRST_ORGANISATION) events.push({ type: 'OrganisationChosen', organisation, at });
-    return accept(...events);
-  }
-  if (state.status !== 'ours') return refuse('not-ours');
-  switch (command.type) {
-    case 'ChangeMailDomain': {
+  decide(command, state) {
+    if (command.type === 'AddMailDomain') {
+      if (state.status === 'ours') return refuse('already-ours');
+      if (!CANONICAL_DOMAIN.test(command.domain)) return refuse('not-a-domain');
       const settings = settingsOf(command.settings);
-      if (sameSettings(settings, state.settings)) return accept();
-      return accept({ type: 'MailDomainChanged', settings, at: command.at });
+      const { domain, organisation = FIRST_ORGANISATION, at } = command;
+      const events: MailDomainEvent[] = [{ type: 'MailDomainAdded', domain, settings, at }];
+      // Set atomically, so that another organisation's rules never apply to the domain's mail.
+      if (organisation !== FIRST_ORGANISATION) events.push({ type: 'OrganisationChosen', organisation, at });
+      return accept(...events);
     }
-    case 'ChooseOrganisation': {
-      const { organisation, at } = command;
-      if (organisation === (state.organisation ?? FIRST_ORGANISATION)) return accept();
-      return accept({ type: 'OrganisationChosen', organisation, at });
+    if (state.status !== 'ours') return refuse('not-ours');
+    switch (command.type) {
+      case 'ChangeMailDomain': {
+        const settings = settingsOf(command.settings);
+        if (sameSettings(settings, state.settings)) return accept();
+        return accept({ type: 'MailDomainChanged', settings, at: command.at });
+      }
+      case 'ChooseOrganisation': {
+        const { organisation, at } = command;
+        if (organisation === (state.organisation ?? FIRST_ORGANISATION)) return accept();
+        return accept({ type: 'OrganisationChosen', organisation, at });
+      }
+      case 'ChooseRecipientCheck': {
+        const { check, at } = command;
+        if (check === (state.recipientCheck ?? DEFAULT_RECIPIENT_CHECK)) return accept();
+        return accept({ type: 'RecipientCheckChosen', check, at });
+      }
+      case 'ChoosePublication': {
+        const { published, at } = command;
+        if (published === (state.published ?? true)) return accept();
+        return accept({ type: 'PublicationChosen', published, at });
+      }
+      case 'RemoveMailDomain':
+        return accept({ type: 'MailDomainRemoved', at: command.at });
     }
-    case 'ChooseRecipientCheck': {
-      const { check, at } = command;
-      if (check === (state.recipientCheck ?? DEFAULT_RECIPIENT_CHECK)) return accept();
-      return accept({ type: 'RecipientCheckChosen', check, at });
-    }
-    case 'ChoosePublication': {
-      const { published, at } = command;
-      if (published === (state.published ?? true)) return accept();
-      return accept({ type: 'PublicationChosen', published, at });
-    }
-    case 'RemoveMailDomain':
-      return accept({ type: 'MailDomainRemoved', at: command.at });
-  }
-}
+  },
 
-function evolve(state: MailDomain, event: MailDomainEvent): MailDomain {
-  switch (event.type) {
-    case 'MailDomainAdded':
-      return { status: 'ours', domain: event.domain, settings: event.settings };
-    case 'MailDomainChanged':
-      return state.status === 'ours' ? { ...state, settings: event.settings } : state;
-    case 'OrganisationChosen':
-      return state.status === 'ours' ? { ...state, organisation: event.organisation } : state;
-    case 'RecipientCheckChosen':
-      return state.status === 'ours' ? { ...state, recipientCheck: event.check } : state;
-    case 'PublicationChosen':
-      return state.status === 'ours' ? { ...state, published: event.published } : state;
-    case 'MailDomainRemoved':
-      return { status: 'removed' };
-  }
-}
+  evolve(state, event) {
+    switch (event.type) {
+      case 'MailDomainAdded':
+        return { status: 'ours', domain: event.domain, settings: event.settings };
+      case 'MailDomainChanged':
+        return state.status === 'ours' ? { ...state, settings: event.settings } : state;
+      case 'OrganisationChosen':
+        return state.status === 'ours' ? { ...state, organisation: event.organisation } : state;
+      case 'RecipientCheckChosen':
+        return state.status === 'ours' ? { ...state, recipientCheck: event.check } : state;
+      case 'PublicationChosen':
+        return state.status === 'ours' ? { ...state, published: event.published } : state;
+      case 'MailDomainRemoved':
+        return { status: 'removed' };
+    }
+  },
+};
 
 function settingsOf(source: MailDomainSettings): MailDomainSettings {
   const { enrolAtFirstNeed, certificatesPerPerson, language } = source;

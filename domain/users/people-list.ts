@@ -4,7 +4,7 @@
  *
  * Stream `people-list/<name>`, with the name in lower case. Lists neither grant nor remove seats.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { type ListEntry, type PackedEntries, packed } from './list-entry.ts';
 
 export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
@@ -20,39 +20,39 @@ const LOSS_SHARE_MAX = 0.1;
 const IMPORT_BYTES_MAX = 7.5 * 1024 * 1024;
 const PART_BYTES_MAX = 500 * 1024; // Half the maximum event size.
 
-export type PeopleListCommand =
+export type PeopleListCommand = Timed<
   | {
-      readonly type: 'ImportPeopleList';
-      readonly list: string;
-      readonly kind: ListKind;
+      type: 'ImportPeopleList';
+      list: string;
+      kind: ListKind;
       /** The stream version against which the change was computed. */
-      readonly version: number;
+      version: number;
       /** New and changed entries. */
-      readonly set: readonly ListEntry[];
-      readonly gone: readonly string[];
+      set: readonly ListEntry[];
+      gone: readonly string[];
       /** The number of entries after the import. */
-      readonly size: number;
+      size: number;
       /** The number of entries that are removed or lose a group or an attribute. */
-      readonly losing: number;
+      losing: number;
       /** An operator has confirmed the losses. */
-      readonly confirmed: boolean;
-      readonly directory?: string;
-      readonly at: Instant;
+      confirmed: boolean;
+      directory?: string;
     }
-  | { readonly type: 'RemovePeopleList'; readonly at: Instant };
+  | { type: 'RemovePeopleList' }
+>;
 
-export type PeopleListEvent =
+export type PeopleListEvent = Timed<
   | ({
-      readonly type: 'PeopleListImported';
-      readonly list: string;
-      readonly kind: ListKind;
-      readonly gone: readonly string[];
-      readonly size: number;
+      type: 'PeopleListImported';
+      list: string;
+      kind: ListKind;
+      gone: readonly string[];
+      size: number;
       /** The key of the source directory. Absent for a file import. */
-      readonly directory?: string;
-      readonly at: Instant;
+      directory?: string;
     } & PackedEntries)
-  | { readonly type: 'PeopleListRemoved'; readonly at: Instant };
+  | { type: 'PeopleListRemoved' }
+>;
 
 export type PeopleListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
 
@@ -63,45 +63,42 @@ export interface PeopleList {
   readonly version: number;
 }
 
+export const removesTooMany = (losing: number, size: number): boolean => losing > size * LOSS_SHARE_MAX;
+
 export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, PeopleList, PeopleListRefusal> = {
   zero: { kind: null, size: 0, version: 0 },
-  decide,
+  schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
+
+  decide(command, before) {
+    const { at } = command;
+    if (command.type === 'RemovePeopleList')
+      return before.kind === null ? accept() : accept({ type: 'PeopleListRemoved', at });
+    const { list, kind, version, set, gone, size, losing, confirmed, directory } = command;
+    if (before.kind !== null && before.kind !== kind) return refuse('list-of-other-kind');
+    if (version !== before.version) return refuse('list-changed');
+    if (set.length === 0 && gone.length === 0) return accept();
+    if (!confirmed && removesTooMany(losing, before.size)) return refuse('takes-many');
+    const parts = packed(set, PART_BYTES_MAX);
+    if (parts.length * PART_BYTES_MAX > IMPORT_BYTES_MAX) return refuse('list-too-large');
+    const events = (parts.length > 0 ? parts : [{ texts: [], entries: [] }]).map(
+      (part, index): PeopleListEvent => ({
+        type: 'PeopleListImported',
+        list,
+        kind,
+        gone: index === 0 ? gone : [],
+        size,
+        ...(directory !== undefined && { directory }),
+        at,
+        ...part,
+      }),
+    );
+    return accept(...events);
+  },
+
   evolve(list, event) {
     const version = list.version + 1;
     return event.type === 'PeopleListRemoved'
       ? { kind: null, size: 0, version }
       : { kind: event.kind, size: event.size, version };
   },
-  schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
 };
-
-export const removesTooMany = (losing: number, size: number): boolean => losing > size * LOSS_SHARE_MAX;
-
-function decide(
-  command: PeopleListCommand,
-  before: PeopleList,
-): Decision<PeopleListEvent, PeopleListRefusal> {
-  const { at } = command;
-  if (command.type === 'RemovePeopleList')
-    return before.kind === null ? accept() : accept({ type: 'PeopleListRemoved', at });
-  const { list, kind, version, set, gone, size, losing, confirmed, directory } = command;
-  if (before.kind !== null && before.kind !== kind) return refuse('list-of-other-kind');
-  if (version !== before.version) return refuse('list-changed');
-  if (set.length === 0 && gone.length === 0) return accept();
-  if (!confirmed && removesTooMany(losing, before.size)) return refuse('takes-many');
-  const parts = packed(set, PART_BYTES_MAX);
-  if (parts.length * PART_BYTES_MAX > IMPORT_BYTES_MAX) return refuse('list-too-large');
-  const events = (parts.length > 0 ? parts : [{ texts: [], entries: [] }]).map(
-    (part, index): PeopleListEvent => ({
-      type: 'PeopleListImported',
-      list,
-      kind,
-      gone: index === 0 ? gone : [],
-      size,
-      ...(directory !== undefined && { directory }),
-      at,
-      ...part,
-    }),
-  );
-  return accept(...events);
-}

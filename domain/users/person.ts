@@ -7,7 +7,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 
 /** All spellings of an address share one stream. */
@@ -50,52 +50,40 @@ export interface DirectoryLink {
   readonly id: string;
 }
 
-interface PersonChange {
-  readonly name: string;
-  readonly language: Language;
-}
-
-export type PersonCommand =
+export type PersonCommand = Timed<
   | {
-      readonly type: 'EnrolPerson';
-      readonly address: string;
-      readonly name: string;
-      readonly language: Language;
+      type: 'EnrolPerson';
+      address: string;
+      name: string;
+      language: Language;
       /** Triggered by a message, not by an operator. Never re-enrols a removed user. */
-      readonly atFirstNeed?: boolean;
+      atFirstNeed?: boolean;
       /** Set when a directory enrols the user. Never re-enrols a user whom an operator removed. */
-      readonly link?: DirectoryLink;
-      readonly at: Instant;
+      link?: DirectoryLink;
     }
-  | ({ readonly type: 'ChangePerson'; readonly at: Instant } & PersonChange)
-  | { readonly type: 'EquipWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
-  | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
+  | { type: 'ChangePerson'; name: string; language: Language }
+  | { type: 'EquipWithSmime'; smime: SmimeKeys }
+  | { type: 'EquipWithOpenPgp'; openPgp: OpenPgpKeyRef }
   /** A null link means that operators manage the seat, regardless of any directory. */
-  | { readonly type: 'LinkPerson'; readonly link: DirectoryLink | null; readonly at: Instant }
+  | { type: 'LinkPerson'; link: DirectoryLink | null }
   | {
-      readonly type: 'RetirePerson';
-      readonly directory: string;
+      type: 'RetirePerson';
+      directory: string;
       /** The user's new address, or null if they have left. */
-      readonly now: string | null;
-      readonly at: Instant;
+      now: string | null;
     }
-  | { readonly type: 'RemovePerson'; readonly at: Instant };
+  | { type: 'RemovePerson' }
+>;
 
-export type PersonEvent =
-  | {
-      readonly type: 'PersonEnrolled';
-      readonly address: string;
-      readonly name: string;
-      readonly language: Language;
-      readonly link?: DirectoryLink;
-      readonly at: Instant;
-    }
-  | ({ readonly type: 'PersonChanged'; readonly at: Instant } & PersonChange)
-  | { readonly type: 'PersonEquippedWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
-  | { readonly type: 'PersonEquippedWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
-  | { readonly type: 'PersonLinked'; readonly link: DirectoryLink | null; readonly at: Instant }
-  | { readonly type: 'PersonRetired'; readonly now: string | null; readonly at: Instant }
-  | { readonly type: 'PersonRemoved'; readonly at: Instant };
+export type PersonEvent = Timed<
+  | { type: 'PersonEnrolled'; address: string; name: string; language: Language; link?: DirectoryLink }
+  | { type: 'PersonChanged'; name: string; language: Language }
+  | { type: 'PersonEquippedWithSmime'; smime: SmimeKeys }
+  | { type: 'PersonEquippedWithOpenPgp'; openPgp: OpenPgpKeyRef }
+  | { type: 'PersonLinked'; link: DirectoryLink | null }
+  | { type: 'PersonRetired'; now: string | null }
+  | { type: 'PersonRemoved' }
+>;
 
 export type PersonRefusal =
   | 'not-enrolled'
@@ -129,10 +117,10 @@ export type Person =
       readonly link?: DirectoryLink | null;
     } & ProvisionedKeys);
 
+const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
+
 export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     PersonEnrolled: 2,
     PersonChanged: 1,
@@ -146,53 +134,79 @@ export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRe
     if (event.type === 'PersonEnrolled') return event.link ? 2 : 1;
     return event.type === 'PersonEquippedWithSmime' && event.smime.postQuantum ? 2 : 1;
   },
-};
 
-const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
-
-function decide(command: PersonCommand, person: Person): Decision<PersonEvent, PersonRefusal> {
-  if (command.type === 'EnrolPerson') {
-    const { address, name, language, link, at } = command;
-    if (person.status === 'enrolled') return accept();
-    if (person.status === 'removed' && (command.atFirstNeed || (link && !person.retired)))
-      return refuse('withdrawn');
-    // Callers use the strict address parser. This check only keeps unparsed input out of the log.
-    if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
-    if (!isDisplayName(name)) return refuse('malformed-name');
-    return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
-  }
-  if (person.status !== 'enrolled') {
-    const { type } = command;
-    const isAlreadyRemoved =
-      person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
-    // Removal by an operator overrides retirement, so the directory can no longer restore the user.
-    if (type === 'RemovePerson' && isAlreadyRemoved && person.retired)
-      return accept({ type: 'PersonRemoved', at: command.at });
-    return isAlreadyRemoved ? accept() : refuse('not-enrolled');
-  }
-  switch (command.type) {
-    case 'ChangePerson': {
-      const { name, language, at } = command;
+  decide(command, person) {
+    if (command.type === 'EnrolPerson') {
+      const { address, name, language, link, at } = command;
+      if (person.status === 'enrolled') return accept();
+      if (person.status === 'removed' && (command.atFirstNeed || (link && !person.retired)))
+        return refuse('withdrawn');
+      // Callers use the strict address parser. This check only keeps unparsed input out of the log.
+      if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
       if (!isDisplayName(name)) return refuse('malformed-name');
-      if (name === person.name && language === person.language) return accept();
-      return accept({ type: 'PersonChanged', name, language, at });
+      return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
     }
-    case 'EquipWithSmime':
-      return accept({ type: 'PersonEquippedWithSmime', smime: command.smime, at: command.at });
-    case 'EquipWithOpenPgp':
-      return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
-    case 'LinkPerson': {
-      const { link, at } = command;
-      const isSame = JSON.stringify(link) === JSON.stringify(person.link);
-      return isSame ? accept() : accept({ type: 'PersonLinked', link, at });
+    if (person.status !== 'enrolled') {
+      const { type } = command;
+      const isAlreadyRemoved =
+        person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
+      // Removal by an operator overrides retirement, so the directory can no longer restore the user.
+      if (type === 'RemovePerson' && isAlreadyRemoved && person.retired)
+        return accept({ type: 'PersonRemoved', at: command.at });
+      return isAlreadyRemoved ? accept() : refuse('not-enrolled');
     }
-    case 'RetirePerson':
-      if (person.link?.directory !== command.directory) return refuse('of-another-directory');
-      return accept({ type: 'PersonRetired', now: command.now, at: command.at });
-    case 'RemovePerson':
-      return accept({ type: 'PersonRemoved', at: command.at });
-  }
-}
+    switch (command.type) {
+      case 'ChangePerson': {
+        const { name, language, at } = command;
+        if (!isDisplayName(name)) return refuse('malformed-name');
+        if (name === person.name && language === person.language) return accept();
+        return accept({ type: 'PersonChanged', name, language, at });
+      }
+      case 'EquipWithSmime':
+        return accept({ type: 'PersonEquippedWithSmime', smime: command.smime, at: command.at });
+      case 'EquipWithOpenPgp':
+        return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
+      case 'LinkPerson': {
+        const { link, at } = command;
+        const isSame = JSON.stringify(link) === JSON.stringify(person.link);
+        return isSame ? accept() : accept({ type: 'PersonLinked', link, at });
+      }
+      case 'RetirePerson':
+        if (person.link?.directory !== command.directory) return refuse('of-another-directory');
+        return accept({ type: 'PersonRetired', now: command.now, at: command.at });
+      case 'RemovePerson':
+        return accept({ type: 'PersonRemoved', at: command.at });
+    }
+  },
+
+  evolve(person, event) {
+    if (event.type === 'PersonEnrolled') {
+      const { address, name, language, link } = event;
+      const retired = person.status === 'removed' ? person.retired : undefined;
+      // The address may since have been assigned to someone else.
+      const isSame = link !== undefined && retired?.link.id === link.id;
+      const { smime, openPgp } = isSame ? retired : NO_KEYS;
+      return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
+    }
+    if (event.type === 'PersonRemoved') return { status: 'removed' };
+    if (person.status !== 'enrolled') return person;
+    switch (event.type) {
+      case 'PersonChanged':
+        return { ...person, name: event.name, language: event.language };
+      case 'PersonEquippedWithSmime':
+        return { ...person, smime: event.smime };
+      case 'PersonEquippedWithOpenPgp':
+        return { ...person, openPgp: event.openPgp };
+      case 'PersonLinked':
+        return { ...person, link: event.link };
+      case 'PersonRetired': {
+        const { address, smime, openPgp, link } = person;
+        if (!link) return { status: 'removed' };
+        return { status: 'removed', retired: { address, smime, openPgp, link, now: event.now } };
+      }
+    }
+  },
+};
 
 /** Rejects control characters and overlong names. An empty name is allowed. */
 function isDisplayName(name: string): boolean {
@@ -200,31 +214,3 @@ function isDisplayName(name: string): boolean {
 }
 
 const NO_KEYS: ProvisionedKeys = { smime: null, openPgp: null };
-
-function evolve(person: Person, event: PersonEvent): Person {
-  if (event.type === 'PersonEnrolled') {
-    const { address, name, language, link } = event;
-    const retired = person.status === 'removed' ? person.retired : undefined;
-    // The address may since have been assigned to someone else.
-    const isSame = link !== undefined && retired?.link.id === link.id;
-    const { smime, openPgp } = isSame ? retired : NO_KEYS;
-    return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
-  }
-  if (event.type === 'PersonRemoved') return { status: 'removed' };
-  if (person.status !== 'enrolled') return person;
-  switch (event.type) {
-    case 'PersonChanged':
-      return { ...person, name: event.name, language: event.language };
-    case 'PersonEquippedWithSmime':
-      return { ...person, smime: event.smime };
-    case 'PersonEquippedWithOpenPgp':
-      return { ...person, openPgp: event.openPgp };
-    case 'PersonLinked':
-      return { ...person, link: event.link };
-    case 'PersonRetired': {
-      const { address, smime, openPgp, link } = person;
-      if (!link) return { status: 'removed' };
-      return { status: 'removed', retired: { address, smime, openPgp, link, now: event.now } };
-    }
-  }
-}

@@ -4,24 +4,19 @@
  *
  * Stream `seats`.
  */
-import { accept, type Decider, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const SEATS_STREAM = 'seats';
 
 const LIMIT_MAX = 10_000_000;
 const WARNING_SHARE = 0.9;
 
-export interface ChooseSeatLimit {
-  readonly type: 'ChooseSeatLimit';
+export type ChooseSeatLimit = Timed<{
+  type: 'ChooseSeatLimit';
   /** Null for no limit. */
-  readonly limit: number | null;
-  readonly at: Instant;
-}
-export interface SeatLimitChosen {
-  readonly type: 'SeatLimitChosen';
-  readonly limit: number | null;
-  readonly at: Instant;
-}
+  limit: number | null;
+}>;
+export type SeatLimitChosen = Timed<{ type: 'SeatLimitChosen'; limit: number | null }>;
 
 /** The state is the limit. */
 export const seatsDecider: Decider<ChooseSeatLimit, SeatLimitChosen, number | null, 'malformed'> = {

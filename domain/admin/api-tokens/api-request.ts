@@ -4,7 +4,7 @@
  *
  * Stream `api-request/<digest of token and key>`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const apiRequestStream = (digest: string): string => `api-request/${digest}`;
 
@@ -45,22 +45,22 @@ export interface ApiRequest {
 
 export const apiRequestDecider: Decider<ApiRequestCommand, ApiRequestEvent, ApiRequest, 'overtaken'> = {
   zero: { attempts: 0, begun: null, ended: null },
-  decide,
+  schemas: { ApiRequestBegun: 1, ApiRequestEnded: 1 },
+
+  decide(command, request) {
+    if (command.type === 'BeginApiRequest') {
+      const { procedure, digest, position, at } = command;
+      if (command.attempt !== request.attempts + 1 || request.ended?.outcome === 'done')
+        return refuse('overtaken');
+      return accept({ type: 'ApiRequestBegun', procedure, digest, position, at });
+    }
+    const { outcome, answer, at } = command;
+    if (command.attempt !== request.attempts || request.ended !== null) return refuse('overtaken');
+    return accept({ type: 'ApiRequestEnded', outcome, answer, at });
+  },
+
   evolve: (request, event) =>
     event.type === 'ApiRequestBegun'
       ? { attempts: request.attempts + 1, begun: event, ended: null }
       : { ...request, ended: event },
-  schemas: { ApiRequestBegun: 1, ApiRequestEnded: 1 },
 };
-
-function decide(command: ApiRequestCommand, request: ApiRequest): Decision<ApiRequestEvent, 'overtaken'> {
-  if (command.type === 'BeginApiRequest') {
-    const { procedure, digest, position, at } = command;
-    if (command.attempt !== request.attempts + 1 || request.ended?.outcome === 'done')
-      return refuse('overtaken');
-    return accept({ type: 'ApiRequestBegun', procedure, digest, position, at });
-  }
-  const { outcome, answer, at } = command;
-  if (command.attempt !== request.attempts || request.ended !== null) return refuse('overtaken');
-  return accept({ type: 'ApiRequestEnded', outcome, answer, at });
-}

@@ -4,7 +4,7 @@
  * Stream `api-token/<id>`. The log stores only the token's SHA-256. With 256 random bits, the token cannot be
  * brute-forced.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const apiTokenStream = (tokenId: string): string => `api-token/${tokenId}`;
@@ -26,16 +26,11 @@ export interface ApiTokenFacts {
   readonly until: Instant;
 }
 
-export type ApiTokenCommand =
-  | ({ readonly type: 'MakeApiToken'; readonly days: number; readonly at: Instant } & Omit<
-      ApiTokenFacts,
-      'until'
-    >)
-  | { readonly type: 'RevokeApiToken'; readonly at: Instant };
+export type ApiTokenCommand = Timed<
+  ({ type: 'MakeApiToken'; days: number } & Omit<ApiTokenFacts, 'until'>) | { type: 'RevokeApiToken' }
+>;
 
-export type ApiTokenEvent =
-  | ({ readonly type: 'ApiTokenMade'; readonly at: Instant } & ApiTokenFacts)
-  | { readonly type: 'ApiTokenRevoked'; readonly at: Instant };
+export type ApiTokenEvent = Timed<({ type: 'ApiTokenMade' } & ApiTokenFacts) | { type: 'ApiTokenRevoked' }>;
 
 type ApiTokenRefusal = 'already-exists' | 'unknown' | 'malformed';
 
@@ -45,29 +40,27 @@ export type ApiToken =
 
 export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, ApiTokenRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: { ApiTokenMade: 1, ApiTokenRevoked: 1 },
+
+  decide(command, token) {
+    if (command.type === 'RevokeApiToken') {
+      if (token.status === 'absent') return refuse('unknown');
+      return token.status === 'revoked' ? accept() : accept({ type: 'ApiTokenRevoked', at: command.at });
+    }
+    const { tokenId, sha256, maker, scope, organisation, days, at } = command;
+    if (token.status !== 'absent') return refuse('already-exists');
+    if (scope.length === 0 || days < 1 || days > TOKEN_DAYS_MAX) return refuse('malformed');
+    const until = at + days * DAY_MS;
+    return accept({ type: 'ApiTokenMade', tokenId, sha256, maker, scope, organisation, until, at });
+  },
+
+  evolve(token, event) {
+    if (event.type === 'ApiTokenRevoked')
+      return token.status === 'absent' ? token : { ...token, status: 'revoked' };
+    const { tokenId, sha256, maker, scope, organisation, until, at } = event;
+    return { status: 'made', facts: { tokenId, sha256, maker, scope, organisation, until }, madeAt: at };
+  },
 };
-
-function decide(command: ApiTokenCommand, token: ApiToken): Decision<ApiTokenEvent, ApiTokenRefusal> {
-  if (command.type === 'RevokeApiToken') {
-    if (token.status === 'absent') return refuse('unknown');
-    return token.status === 'revoked' ? accept() : accept({ type: 'ApiTokenRevoked', at: command.at });
-  }
-  const { tokenId, sha256, maker, scope, organisation, days, at } = command;
-  if (token.status !== 'absent') return refuse('already-exists');
-  if (scope.length === 0 || days < 1 || days > TOKEN_DAYS_MAX) return refuse('malformed');
-  const until = at + days * DAY_MS;
-  return accept({ type: 'ApiTokenMade', tokenId, sha256, maker, scope, organisation, until, at });
-}
-
-function evolve(token: ApiToken, event: ApiTokenEvent): ApiToken {
-  if (event.type === 'ApiTokenRevoked')
-    return token.status === 'absent' ? token : { ...token, status: 'revoked' };
-  const { tokenId, sha256, maker, scope, organisation, until, at } = event;
-  return { status: 'made', facts: { tokenId, sha256, maker, scope, organisation, until }, madeAt: at };
-}
 
 // The actor recorded in events: the token and its creator, who is accountable for it.
 

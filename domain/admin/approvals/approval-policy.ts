@@ -1,5 +1,5 @@
 /** Which actions require four-eyes approval; by default, none. Stream `consent-policy`. */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 /** The actions for which approval can be required individually. Their names are stored in the log and must not change. */
 export const APPROVABLE_ACTIONS = [
@@ -37,42 +37,32 @@ export function mayApprove({ act, about }: Request, acts: readonly string[]): bo
 
 export const APPROVAL_POLICY_STREAM = 'consent-policy';
 
-export interface DemandConsent {
-  readonly type: 'DemandConsent';
-  readonly acts: readonly ChosenAct[];
+export type DemandConsent = Timed<{
+  type: 'DemandConsent';
+  acts: readonly ChosenAct[];
   /** The smallest number of enabled operators who may approve any one of the added actions (from the read model). */
-  readonly persons: number;
-  readonly at: Instant;
-}
+  persons: number;
+}>;
 
-export interface ConsentDemanded {
-  readonly type: 'ConsentDemanded';
-  readonly acts: readonly ChosenAct[];
-  readonly at: Instant;
-}
-
-export type ConsentPolicyRefusal = 'no-second-person';
+export type ConsentDemanded = Timed<{ type: 'ConsentDemanded'; acts: readonly ChosenAct[] }>;
 
 /** The state is the list of actions that require approval. */
 export const approvalPolicyDecider: Decider<
   DemandConsent,
   ConsentDemanded,
   readonly ChosenAct[],
-  ConsentPolicyRefusal
+  'no-second-person'
 > = {
   zero: [],
-  decide,
-  evolve: (_, { acts }) => acts,
   schemas: { ConsentDemanded: 1 },
-};
 
-function decide(
-  command: DemandConsent,
-  before: readonly ChosenAct[],
-): Decision<ConsentDemanded, ConsentPolicyRefusal> {
-  const acts = APPROVABLE_ACTIONS.filter((act) => command.acts.includes(act));
-  if (acts.join() === before.join()) return accept();
-  // Nobody could approve, and the requirement could then only be lifted on the host itself.
-  if (acts.some((act) => !before.includes(act)) && command.persons < 2) return refuse('no-second-person');
-  return accept({ type: 'ConsentDemanded', acts, at: command.at });
-}
+  decide(command, before) {
+    const acts = APPROVABLE_ACTIONS.filter((act) => command.acts.includes(act));
+    if (acts.join() === before.join()) return accept();
+    // Nobody could approve, and the requirement could then only be lifted on the host itself.
+    if (acts.some((act) => !before.includes(act)) && command.persons < 2) return refuse('no-second-person');
+    return accept({ type: 'ConsentDemanded', acts, at: command.at });
+  },
+
+  evolve: (_, { acts }) => acts,
+};

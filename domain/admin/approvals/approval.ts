@@ -7,7 +7,7 @@
  */
 
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type GuardedAct, mayApprove } from './approval-policy.ts';
 
@@ -28,19 +28,21 @@ interface RequestFacts {
   readonly until: Instant;
 }
 
-export type ApprovalCommand =
-  | ({ readonly type: 'AskApproval'; readonly at: Instant } & Omit<RequestFacts, 'until'>)
+export type ApprovalCommand = Timed<
+  | ({ type: 'AskApproval' } & Omit<RequestFacts, 'until'>)
   /** `acts` lists the actions that `by` is permitted to perform. */
-  | { readonly type: 'Approve'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
-  | { readonly type: 'Decline'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
-  | { readonly type: 'UseApproval'; readonly by: string; readonly digest: string; readonly at: Instant };
+  | { type: 'Approve'; by: string; acts: readonly string[] }
+  | { type: 'Decline'; by: string; acts: readonly string[] }
+  | { type: 'UseApproval'; by: string; digest: string }
+>;
 
-export type ApprovalEvent =
-  | ({ readonly type: 'ApprovalAsked'; readonly at: Instant } & RequestFacts)
-  | { readonly type: 'ApprovalGiven'; readonly by: string; readonly at: Instant }
+export type ApprovalEvent = Timed<
+  | ({ type: 'ApprovalAsked' } & RequestFacts)
+  | { type: 'ApprovalGiven'; by: string }
   /** Also recorded when the requester withdraws the request. */
-  | { readonly type: 'ApprovalDeclined'; readonly by: string; readonly at: Instant }
-  | { readonly type: 'ApprovalUsed'; readonly by: string; readonly at: Instant };
+  | { type: 'ApprovalDeclined'; by: string }
+  | { type: 'ApprovalUsed'; by: string }
+>;
 
 export type ApprovalRefusal =
   | 'already-exists'
@@ -62,57 +64,55 @@ export type Approval =
 
 export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, ApprovalRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: { ApprovalAsked: 1, ApprovalGiven: 1, ApprovalDeclined: 1, ApprovalUsed: 1 },
-};
 
-function decide(command: ApprovalCommand, approval: Approval): Decision<ApprovalEvent, ApprovalRefusal> {
-  if (command.type === 'AskApproval') {
-    if (approval.status !== 'absent') return refuse('already-exists');
-    const { approvalId, act, about, digest, by, at } = command;
-    const until = at + REQUEST_LIFETIME_MS;
-    return accept({ type: 'ApprovalAsked', approvalId, act, about, digest, by, until, at });
-  }
-  if (approval.status === 'absent') return refuse('unknown');
-  const { status, facts } = approval;
-  const { by, at } = command;
-  if (!isOpen(approval, at)) return refuse('request-ended');
-  switch (command.type) {
-    case 'Approve':
-      // The CLI user could be anyone, including the requester.
-      if (!by.startsWith('operator/')) return refuse('not-a-person');
-      if (by === personBehind(facts.by)) return refuse('own-request');
-      if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
-      return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
-    case 'Decline':
-      // An approval can be withdrawn until it is used.
-      if (by !== personBehind(facts.by) && !mayApprove(facts, command.acts)) return refuse('wrong-role');
-      return accept({ type: 'ApprovalDeclined', by, at });
-    case 'UseApproval':
-      if (status !== 'approved' || by !== facts.by) return refuse('not-approved');
-      if (command.digest !== facts.digest) return refuse('approved-something-else');
-      return accept({ type: 'ApprovalUsed', by, at });
-  }
-}
+  decide(command, approval) {
+    if (command.type === 'AskApproval') {
+      if (approval.status !== 'absent') return refuse('already-exists');
+      const { approvalId, act, about, digest, by, at } = command;
+      const until = at + REQUEST_LIFETIME_MS;
+      return accept({ type: 'ApprovalAsked', approvalId, act, about, digest, by, until, at });
+    }
+    if (approval.status === 'absent') return refuse('unknown');
+    const { status, facts } = approval;
+    const { by, at } = command;
+    if (!isOpen(approval, at)) return refuse('request-ended');
+    switch (command.type) {
+      case 'Approve':
+        // The CLI user could be anyone, including the requester.
+        if (!by.startsWith('operator/')) return refuse('not-a-person');
+        if (by === personBehind(facts.by)) return refuse('own-request');
+        if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
+        return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
+      case 'Decline':
+        // An approval can be withdrawn until it is used.
+        if (by !== personBehind(facts.by) && !mayApprove(facts, command.acts)) return refuse('wrong-role');
+        return accept({ type: 'ApprovalDeclined', by, at });
+      case 'UseApproval':
+        if (status !== 'approved' || by !== facts.by) return refuse('not-approved');
+        if (command.digest !== facts.digest) return refuse('approved-something-else');
+        return accept({ type: 'ApprovalUsed', by, at });
+    }
+  },
+
+  evolve(approval, event) {
+    if (event.type === 'ApprovalAsked') {
+      const { approvalId, act, about, digest, by, until, at } = event;
+      return { status: 'asked', facts: { approvalId, act, about, digest, by, until }, askedAt: at };
+    }
+    if (approval.status === 'absent') return approval;
+    switch (event.type) {
+      case 'ApprovalGiven':
+        return { ...approval, status: 'approved' };
+      case 'ApprovalDeclined':
+        return { ...approval, status: 'declined' };
+      case 'ApprovalUsed':
+        return { ...approval, status: 'used' };
+    }
+  },
+};
 
 /** Whether the request can still be approved or used. */
 export function isOpen(approval: Approval, at: Instant): boolean {
   return (approval.status === 'asked' || approval.status === 'approved') && at < approval.facts.until;
-}
-
-function evolve(approval: Approval, event: ApprovalEvent): Approval {
-  if (event.type === 'ApprovalAsked') {
-    const { approvalId, act, about, digest, by, until, at } = event;
-    return { status: 'asked', facts: { approvalId, act, about, digest, by, until }, askedAt: at };
-  }
-  if (approval.status === 'absent') return approval;
-  switch (event.type) {
-    case 'ApprovalGiven':
-      return { ...approval, status: 'approved' };
-    case 'ApprovalDeclined':
-      return { ...approval, status: 'declined' };
-    case 'ApprovalUsed':
-      return { ...approval, status: 'used' };
-  }
 }

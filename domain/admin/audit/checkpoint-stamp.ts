@@ -31,8 +31,7 @@ export type CheckpointStampsChosen = { readonly type: 'CheckpointStampsChosen' }
 export const stampPolicyDecider: Decider<
   { readonly type: 'ChooseCheckpointStamps' } & StampsChoice,
   CheckpointStampsChosen,
-  number | null,
-  never
+  number | null
 > = {
   zero: null,
   decide: ({ everyMinutes, at }, before) =>

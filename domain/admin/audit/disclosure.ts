@@ -2,21 +2,20 @@
  * Records that an operator viewed a secret or exported data without changing anything. The event envelope holds the
  * actor and the reason. Stream `disclosure/<what>`, with one event per occurrence.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
-export interface Disclosure {
-  readonly type: 'SecretShown' | 'DataExported';
+export type Disclosure = Timed<{
+  type: 'SecretShown' | 'DataExported';
   /** The admin API procedure. */
-  readonly what: string;
+  what: string;
   /** Identifies the item or selection. Never contains the secret. */
-  readonly about: string;
-  readonly at: Instant;
-}
+  about: string;
+}>;
 
 export const disclosureStream = (what: string): string => `disclosure/${what}`;
 
 /** Accepts every command, since it records something that has already happened. */
-export const disclosureDecider: Decider<Disclosure, Disclosure, null, never> = {
+export const disclosureDecider: Decider<Disclosure, Disclosure, null> = {
   zero: null,
   decide: (disclosure) => accept(disclosure),
   evolve: () => null,

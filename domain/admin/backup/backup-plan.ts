@@ -4,7 +4,7 @@
  *
  * Stream `policy/backup`.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 
 export const BACKUP_PLAN_STREAM = 'policy/backup';
@@ -36,17 +36,9 @@ export interface BackupPlan {
   readonly keepDays: number;
 }
 
-interface SetBackupPlan {
-  readonly type: 'SetBackupPlan';
-  readonly plan: BackupPlan;
-  readonly at: Instant;
-}
+type SetBackupPlan = Timed<{ type: 'SetBackupPlan'; plan: BackupPlan }>;
 
-export interface BackupPlanSet {
-  readonly type: 'BackupPlanSet';
-  readonly plan: BackupPlan;
-  readonly at: Instant;
-}
+export type BackupPlanSet = Timed<{ type: 'BackupPlanSet'; plan: BackupPlan }>;
 
 export interface PlannedBackups {
   readonly plan: BackupPlan;
@@ -61,7 +53,7 @@ const destinationKey = ({ keys, target }: BackupPlan): string => `${keys.join()}
 const planKey = (plan: BackupPlan): string =>
   [destinationKey(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
 
-export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null, never> = {
+export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null> = {
   zero: null,
   decide: ({ plan, at }, before) =>
     before && planKey(before.plan) === planKey(plan) ? accept() : accept({ type: 'BackupPlanSet', plan, at }),

@@ -4,7 +4,7 @@
  *
  * Stream `backup/<file name>`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const BACKUP_STREAMS = 'backup';
 export const backupStream = (name: string): string => `${BACKUP_STREAMS}/${name}`;
@@ -34,16 +34,18 @@ export type BackupEnd =
   /** The gateway stopped during the backup. */
   | { readonly outcome: 'interrupted' };
 
-type BackupCommand =
-  | ({ readonly type: 'BeginBackup'; readonly at: Instant } & Beginning)
-  | { readonly type: 'EndBackup'; readonly end: BackupEnd; readonly at: Instant }
-  | { readonly type: 'NoteRestore'; readonly withMail: boolean; readonly at: Instant };
+type BackupCommand = Timed<
+  | ({ type: 'BeginBackup' } & Beginning)
+  | { type: 'EndBackup'; end: BackupEnd }
+  | { type: 'NoteRestore'; withMail: boolean }
+>;
 
-export type BackupEvent =
-  | ({ readonly type: 'BackupBegun'; readonly at: Instant } & Beginning)
-  | { readonly type: 'BackupEnded'; readonly end: BackupEnd; readonly at: Instant }
+export type BackupEvent = Timed<
+  | ({ type: 'BackupBegun' } & Beginning)
+  | { type: 'BackupEnded'; end: BackupEnd }
   /** A gateway was restored from this backup. Anything recorded since the backup may be lost. */
-  | { readonly type: 'BackupRestored'; readonly withMail: boolean; readonly at: Instant };
+  | { type: 'BackupRestored'; withMail: boolean }
+>;
 
 export interface BackupRun extends Beginning {
   readonly begunAt: Instant;
@@ -60,29 +62,27 @@ type BackupRefusal = 'already-exists' | 'unknown';
 
 export const backupDecider: Decider<BackupCommand, BackupEvent, BackupRun | null, BackupRefusal> = {
   zero: null,
-  decide,
-  evolve,
   schemas: { BackupBegun: 1, BackupEnded: 1, BackupRestored: 1 },
+
+  decide(command, run) {
+    const { at } = command;
+    if (command.type === 'BeginBackup') {
+      const { gateway, keys, place } = command;
+      return run ? refuse('already-exists') : accept({ type: 'BackupBegun', gateway, keys, place, at });
+    }
+    if (!run) return refuse('unknown');
+    if (command.type === 'NoteRestore')
+      return accept({ type: 'BackupRestored', withMail: command.withMail, at });
+    return run.end ? accept() : accept({ type: 'BackupEnded', end: command.end, at });
+  },
+
+  evolve(run, event) {
+    if (event.type === 'BackupBegun') {
+      const { gateway, keys, place, at } = event;
+      return { gateway, keys, place, begunAt: at, end: null, endedAt: null };
+    }
+    if (!run || run.end) return run;
+    const end = event.type === 'BackupEnded' ? event.end : ({ outcome: 'restored' } as const);
+    return { ...run, end, endedAt: event.at };
+  },
 };
-
-function decide(command: BackupCommand, run: BackupRun | null): Decision<BackupEvent, BackupRefusal> {
-  const { at } = command;
-  if (command.type === 'BeginBackup') {
-    const { gateway, keys, place } = command;
-    return run ? refuse('already-exists') : accept({ type: 'BackupBegun', gateway, keys, place, at });
-  }
-  if (!run) return refuse('unknown');
-  if (command.type === 'NoteRestore')
-    return accept({ type: 'BackupRestored', withMail: command.withMail, at });
-  return run.end ? accept() : accept({ type: 'BackupEnded', end: command.end, at });
-}
-
-function evolve(run: BackupRun | null, event: BackupEvent): BackupRun | null {
-  if (event.type === 'BackupBegun') {
-    const { gateway, keys, place, at } = event;
-    return { gateway, keys, place, begunAt: at, end: null, endedAt: null };
-  }
-  if (!run || run.end) return run;
-  const end = event.type === 'BackupEnded' ? event.end : ({ outcome: 'restored' } as const);
-  return { ...run, end, endedAt: event.at };
-}

@@ -3,7 +3,7 @@
  *
  * Stream `alarm-channels`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const ALARM_CHANNELS_STREAM = 'alarm-channels';
 
@@ -20,13 +20,13 @@ export interface AlarmChannel {
   readonly sealed: string | null;
 }
 
-export type AlarmChannelCommand =
-  | { readonly type: 'SetAlarmChannel'; readonly channel: AlarmChannel; readonly at: Instant }
-  | { readonly type: 'RemoveAlarmChannel'; readonly name: string; readonly at: Instant };
+export type AlarmChannelCommand = Timed<
+  { type: 'SetAlarmChannel'; channel: AlarmChannel } | { type: 'RemoveAlarmChannel'; name: string }
+>;
 
-export type AlarmChannelEvent =
-  | { readonly type: 'AlarmChannelSet'; readonly channel: AlarmChannel; readonly at: Instant }
-  | { readonly type: 'AlarmChannelRemoved'; readonly name: string; readonly at: Instant };
+export type AlarmChannelEvent = Timed<
+  { type: 'AlarmChannelSet'; channel: AlarmChannel } | { type: 'AlarmChannelRemoved'; name: string }
+>;
 
 export type AlarmChannels = readonly AlarmChannel[];
 
@@ -37,31 +37,28 @@ export const alarmChannelsDecider: Decider<
   'too-many'
 > = {
   zero: [],
-  decide,
+  schemas: { AlarmChannelSet: 1, AlarmChannelRemoved: 1 },
+
+  decide(command, channels) {
+    const { at } = command;
+    if (command.type === 'RemoveAlarmChannel') {
+      const { name } = command;
+      return channels.some((item) => item.name === name)
+        ? accept({ type: 'AlarmChannelRemoved', name, at })
+        : accept();
+    }
+    const { name, kind, target, least, sealed } = command.channel;
+    const channel = { name, kind, target, least, sealed };
+    const known = channels.find((item) => item.name === name);
+    if (known === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
+    if (known?.kind === kind && known.target === target && known.least === least && known.sealed === sealed)
+      return accept();
+    return accept({ type: 'AlarmChannelSet', channel, at });
+  },
+
   evolve(channels, event) {
     if (event.type === 'AlarmChannelRemoved') return channels.filter(({ name }) => name !== event.name);
     const others = channels.filter(({ name }) => name !== event.channel.name);
     return [...others, event.channel].sort((a, b) => (a.name < b.name ? -1 : 1));
   },
-  schemas: { AlarmChannelSet: 1, AlarmChannelRemoved: 1 },
 };
-
-function decide(
-  command: AlarmChannelCommand,
-  channels: AlarmChannels,
-): Decision<AlarmChannelEvent, 'too-many'> {
-  const { at } = command;
-  if (command.type === 'RemoveAlarmChannel') {
-    const { name } = command;
-    return channels.some((item) => item.name === name)
-      ? accept({ type: 'AlarmChannelRemoved', name, at })
-      : accept();
-  }
-  const { name, kind, target, least, sealed } = command.channel;
-  const channel = { name, kind, target, least, sealed };
-  const known = channels.find((item) => item.name === name);
-  if (known === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
-  if (known?.kind === kind && known.target === target && known.least === least && known.sealed === sealed)
-    return accept();
-  return accept({ type: 'AlarmChannelSet', channel, at });
-}

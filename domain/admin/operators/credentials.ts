@@ -5,7 +5,7 @@
  * Stream `operator-credentials/<id>`. Using a code is an event, so the expected version ensures that only one gateway
  * accepts it.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const credentialsStream = (operatorId: string): string => `operator-credentials/${operatorId}`;
 
@@ -31,31 +31,31 @@ interface KeptSession {
   readonly keeps: string | null;
 }
 
-export type CredentialsCommand = { readonly at: Instant } & (
-  | ({ readonly type: 'AddApp'; readonly secret: string; readonly step: number } & FirstFactor)
-  | ({ readonly type: 'AddPasskey'; readonly passkey: OperatorPasskey } & FirstFactor)
-  | { readonly type: 'MakeRecoveryCodes'; readonly digests: readonly string[] }
+export type CredentialsCommand = Timed<
+  | ({ type: 'AddApp'; secret: string; step: number } & FirstFactor)
+  | ({ type: 'AddPasskey'; passkey: OperatorPasskey } & FirstFactor)
+  | { type: 'MakeRecoveryCodes'; digests: readonly string[] }
   /** `factor`: `app`, `all`, or the id of a passkey. */
-  | ({ readonly type: 'RemoveFactor'; readonly factor: string } & KeptSession)
-  | { readonly type: 'UseAppCode'; readonly secret: string; readonly step: number }
-  | { readonly type: 'UseRecoveryCode'; readonly digest: string }
-  | { readonly type: 'UsePasskey'; readonly id: string; readonly challenge: string }
-  | { readonly type: 'Bind'; readonly identity: Identity | null }
-);
+  | ({ type: 'RemoveFactor'; factor: string } & KeptSession)
+  | { type: 'UseAppCode'; secret: string; step: number }
+  | { type: 'UseRecoveryCode'; digest: string }
+  | { type: 'UsePasskey'; id: string; challenge: string }
+  | { type: 'Bind'; identity: Identity | null }
+>;
 
 /** `digests` are recovery code digests, stored only when the first factor is added. */
 type FirstFactor = KeptSession & { readonly digests: readonly string[] };
 
-export type CredentialsEvent = { readonly at: Instant } & (
-  | ({ readonly type: 'OperatorAppAdded'; readonly secret: string; readonly step: number } & KeptSession)
-  | ({ readonly type: 'OperatorPasskeyAdded'; readonly passkey: OperatorPasskey } & KeptSession)
-  | { readonly type: 'OperatorRecoveryCodesMade'; readonly digests: readonly string[] }
-  | ({ readonly type: 'OperatorFactorRemoved'; readonly factor: string } & KeptSession)
-  | { readonly type: 'OperatorAppCodeUsed'; readonly step: number }
-  | { readonly type: 'OperatorRecoveryCodeUsed'; readonly digest: string }
-  | { readonly type: 'OperatorPasskeyUsed'; readonly id: string; readonly challenge: string }
-  | { readonly type: 'OperatorBound'; readonly identity: Identity | null }
-);
+export type CredentialsEvent = Timed<
+  | ({ type: 'OperatorAppAdded'; secret: string; step: number } & KeptSession)
+  | ({ type: 'OperatorPasskeyAdded'; passkey: OperatorPasskey } & KeptSession)
+  | { type: 'OperatorRecoveryCodesMade'; digests: readonly string[] }
+  | ({ type: 'OperatorFactorRemoved'; factor: string } & KeptSession)
+  | { type: 'OperatorAppCodeUsed'; step: number }
+  | { type: 'OperatorRecoveryCodeUsed'; digest: string }
+  | { type: 'OperatorPasskeyUsed'; id: string; challenge: string }
+  | { type: 'OperatorBound'; identity: Identity | null }
+>;
 
 export interface Credentials extends KeptSession {
   /** `secret` is sealed. */
@@ -72,10 +72,11 @@ export interface Credentials extends KeptSession {
 
 type Refusal = 'already-exists' | 'unknown' | 'too-many' | 'used';
 
+export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys'>): boolean =>
+  app !== null || passkeys.length > 0;
+
 export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, Credentials, Refusal> = {
   zero: { app: null, passkeys: [], recovery: [], challenges: [], identity: null, generation: 0, keeps: null },
-  decide,
-  evolve,
   schemas: {
     OperatorAppAdded: 1,
     OperatorPasskeyAdded: 1,
@@ -86,92 +87,89 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
     OperatorPasskeyUsed: 1,
     OperatorBound: 1,
   },
+
+  decide(command, credentials) {
+    const { at } = command;
+    const hasPasskey = (id: string): boolean => credentials.passkeys.some((item) => item.id === id);
+    const firstCodes = ({ digests }: FirstFactor): CredentialsEvent[] =>
+      hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
+    switch (command.type) {
+      case 'AddApp': {
+        const { secret, step, keeps } = command;
+        if (credentials.app !== null) return refuse('already-exists');
+        return accept({ type: 'OperatorAppAdded', secret, step, keeps, at }, ...firstCodes(command));
+      }
+      case 'AddPasskey': {
+        const { id, publicKey, name, origin } = command.passkey;
+        if (hasPasskey(id)) return refuse('already-exists');
+        if (credentials.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
+        const passkey = { id, publicKey, name, origin };
+        const { keeps } = command;
+        return accept({ type: 'OperatorPasskeyAdded', passkey, keeps, at }, ...firstCodes(command));
+      }
+      case 'MakeRecoveryCodes':
+        if (!hasFactor(credentials)) return refuse('unknown');
+        return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
+      case 'RemoveFactor': {
+        const { factor, keeps } = command;
+        const exists =
+          factor === 'all' ? hasFactor(credentials) : factor === 'app' ? credentials.app : hasPasskey(factor);
+        return exists ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
+      }
+      case 'UseAppCode':
+        if (credentials.app?.secret !== command.secret) return refuse('unknown');
+        if (command.step <= credentials.app.usedStep) return refuse('used'); // RFC 6238 §5.2
+        return accept({ type: 'OperatorAppCodeUsed', step: command.step, at });
+      case 'UseRecoveryCode':
+        if (!credentials.recovery.includes(command.digest)) return refuse('used');
+        return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
+      case 'UsePasskey':
+        if (!hasPasskey(command.id)) return refuse('unknown');
+        if (credentials.challenges.includes(command.challenge)) return refuse('used');
+        return accept({ type: 'OperatorPasskeyUsed', id: command.id, challenge: command.challenge, at });
+      case 'Bind': {
+        const { identity } = command;
+        const isSame =
+          identity?.issuer === credentials.identity?.issuer &&
+          identity?.subject === credentials.identity?.subject;
+        return isSame ? accept() : accept({ type: 'OperatorBound', identity, at });
+      }
+    }
+  },
+
+  evolve(credentials, event) {
+    const { at } = event;
+    const next = ({ keeps }: KeptSession): Credentials => ({
+      ...credentials,
+      generation: credentials.generation + 1,
+      keeps,
+    });
+    switch (event.type) {
+      case 'OperatorAppAdded':
+        return { ...next(event), app: { secret: event.secret, usedStep: event.step, at } };
+      case 'OperatorPasskeyAdded':
+        return { ...next(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
+      case 'OperatorRecoveryCodesMade':
+        return { ...credentials, recovery: event.digests };
+      case 'OperatorFactorRemoved': {
+        const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
+        const remaining = {
+          app: stays('app') ? credentials.app : null,
+          passkeys: credentials.passkeys.filter(({ id }) => stays(id)),
+        };
+        return { ...next(event), ...remaining, recovery: hasFactor(remaining) ? credentials.recovery : [] };
+      }
+      case 'OperatorAppCodeUsed':
+        return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };
+      case 'OperatorRecoveryCodeUsed':
+        return { ...credentials, recovery: credentials.recovery.filter((item) => item !== event.digest) };
+      case 'OperatorPasskeyUsed':
+        return {
+          ...credentials,
+          challenges: [...credentials.challenges, event.challenge].slice(-CHALLENGES_KEPT),
+        };
+      case 'OperatorBound':
+        return { ...next({ keeps: null }), identity: event.identity };
+    }
+  },
 };
-
-export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys'>): boolean =>
-  app !== null || passkeys.length > 0;
-
-function decide(command: CredentialsCommand, credentials: Credentials): Decision<CredentialsEvent, Refusal> {
-  const { at } = command;
-  const hasPasskey = (id: string): boolean => credentials.passkeys.some((item) => item.id === id);
-  const firstCodes = ({ digests }: FirstFactor): CredentialsEvent[] =>
-    hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
-  switch (command.type) {
-    case 'AddApp': {
-      const { secret, step, keeps } = command;
-      if (credentials.app !== null) return refuse('already-exists');
-      return accept({ type: 'OperatorAppAdded', secret, step, keeps, at }, ...firstCodes(command));
-    }
-    case 'AddPasskey': {
-      const { id, publicKey, name, origin } = command.passkey;
-      if (hasPasskey(id)) return refuse('already-exists');
-      if (credentials.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
-      const passkey = { id, publicKey, name, origin };
-      const { keeps } = command;
-      return accept({ type: 'OperatorPasskeyAdded', passkey, keeps, at }, ...firstCodes(command));
-    }
-    case 'MakeRecoveryCodes':
-      if (!hasFactor(credentials)) return refuse('unknown');
-      return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
-    case 'RemoveFactor': {
-      const { factor, keeps } = command;
-      const exists =
-        factor === 'all' ? hasFactor(credentials) : factor === 'app' ? credentials.app : hasPasskey(factor);
-      return exists ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
-    }
-    case 'UseAppCode':
-      if (credentials.app?.secret !== command.secret) return refuse('unknown');
-      if (command.step <= credentials.app.usedStep) return refuse('used'); // RFC 6238 §5.2
-      return accept({ type: 'OperatorAppCodeUsed', step: command.step, at });
-    case 'UseRecoveryCode':
-      if (!credentials.recovery.includes(command.digest)) return refuse('used');
-      return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
-    case 'UsePasskey':
-      if (!hasPasskey(command.id)) return refuse('unknown');
-      if (credentials.challenges.includes(command.challenge)) return refuse('used');
-      return accept({ type: 'OperatorPasskeyUsed', id: command.id, challenge: command.challenge, at });
-    case 'Bind': {
-      const { identity } = command;
-      const isSame =
-        identity?.issuer === credentials.identity?.issuer &&
-        identity?.subject === credentials.identity?.subject;
-      return isSame ? accept() : accept({ type: 'OperatorBound', identity, at });
-    }
-  }
-}
-
-function evolve(credentials: Credentials, event: CredentialsEvent): Credentials {
-  const { at } = event;
-  const next = ({ keeps }: KeptSession): Credentials => ({
-    ...credentials,
-    generation: credentials.generation + 1,
-    keeps,
-  });
-  switch (event.type) {
-    case 'OperatorAppAdded':
-      return { ...next(event), app: { secret: event.secret, usedStep: event.step, at } };
-    case 'OperatorPasskeyAdded':
-      return { ...next(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
-    case 'OperatorRecoveryCodesMade':
-      return { ...credentials, recovery: event.digests };
-    case 'OperatorFactorRemoved': {
-      const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
-      const remaining = {
-        app: stays('app') ? credentials.app : null,
-        passkeys: credentials.passkeys.filter(({ id }) => stays(id)),
-      };
-      return { ...next(event), ...remaining, recovery: hasFactor(remaining) ? credentials.recovery : [] };
-    }
-    case 'OperatorAppCodeUsed':
-      return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };
-    case 'OperatorRecoveryCodeUsed':
-      return { ...credentials, recovery: credentials.recovery.filter((item) => item !== event.digest) };
-    case 'OperatorPasskeyUsed':
-      return {
-        ...credentials,
-        challenges: [...credentials.challenges, event.challenge].slice(-CHALLENGES_KEPT),
-      };
-    case 'OperatorBound':
-      return { ...next({ keeps: null }), identity: event.identity };
-  }
-}

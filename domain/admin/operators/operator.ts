@@ -4,7 +4,7 @@
  * Stream `operator/<id>`. The id is the sign-in name, so a name can be used only once. The log stores an Argon2id hash
  * (PHC string), never a password.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Decision, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { isRole, type Role } from './role.ts';
 
 export const operatorStream = (operatorId: string): string => `operator/${operatorId}`;
@@ -18,47 +18,41 @@ interface OperatorFacts {
   readonly roles: readonly Role[];
 }
 
-interface PasswordChange {
-  readonly passwordHash: string;
-  readonly mustChange: boolean;
-}
-
-export type OperatorCommand =
+export type OperatorCommand = Timed<
   | ({
-      readonly type: 'AddOperator';
-      readonly ownRoles?: readonly string[] | undefined;
+      type: 'AddOperator';
+      ownRoles?: readonly string[] | undefined;
       /** The only organisation that the operator can access. If absent, all organisations and the gateway itself. */
-      readonly organisation?: string | undefined;
-      readonly at: Instant;
+      organisation?: string | undefined;
     } & OperatorFacts)
   | {
-      readonly type: 'ChooseScope';
+      type: 'ChooseScope';
       /** Null means all organisations and the gateway itself. */
-      readonly organisation: string | null;
-      readonly otherAdministrators: number;
-      readonly at: Instant;
+      organisation: string | null;
+      otherAdministrators: number;
     }
   | {
-      readonly type: 'ChangeRoles';
-      readonly roles: readonly Role[];
+      type: 'ChangeRoles';
+      roles: readonly Role[];
       /** Unchanged if absent. */
-      readonly ownRoles?: readonly string[] | undefined;
+      ownRoles?: readonly string[] | undefined;
       /** The number of other enabled administrators of the whole gateway (from the read model). */
-      readonly otherAdministrators: number;
-      readonly at: Instant;
+      otherAdministrators: number;
     }
-  | ({ readonly type: 'ChangePassword'; readonly at: Instant } & PasswordChange)
-  | { readonly type: 'DisableOperator'; readonly otherAdministrators: number; readonly at: Instant }
-  | { readonly type: 'EnableOperator'; readonly at: Instant };
+  | { type: 'ChangePassword'; passwordHash: string; mustChange: boolean }
+  | { type: 'DisableOperator'; otherAdministrators: number }
+  | { type: 'EnableOperator' }
+>;
 
-export type OperatorEvent =
-  | ({ readonly type: 'OperatorAdded'; readonly at: Instant } & OperatorFacts)
-  | { readonly type: 'OperatorScopeChosen'; readonly organisation: string | null; readonly at: Instant }
-  | { readonly type: 'OperatorRolesChanged'; readonly roles: readonly Role[]; readonly at: Instant }
-  | { readonly type: 'OperatorOwnRolesChosen'; readonly ownRoles: readonly string[]; readonly at: Instant }
-  | ({ readonly type: 'OperatorPasswordChanged'; readonly at: Instant } & PasswordChange)
-  | { readonly type: 'OperatorDisabled'; readonly at: Instant }
-  | { readonly type: 'OperatorEnabled'; readonly at: Instant };
+export type OperatorEvent = Timed<
+  | ({ type: 'OperatorAdded' } & OperatorFacts)
+  | { type: 'OperatorScopeChosen'; organisation: string | null }
+  | { type: 'OperatorRolesChanged'; roles: readonly Role[] }
+  | { type: 'OperatorOwnRolesChosen'; ownRoles: readonly string[] }
+  | { type: 'OperatorPasswordChanged'; passwordHash: string; mustChange: boolean }
+  | { type: 'OperatorDisabled' }
+  | { type: 'OperatorEnabled' }
+>;
 
 export type OperatorRefusal =
   | 'already-exists'
@@ -78,10 +72,11 @@ export type Operator =
       readonly organisation?: string | null;
     } & OperatorFacts);
 
+const SIGN_IN_NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/; // Safe in URLs, file names and log lines.
+const ARGON2ID_HASH = /^\$argon2id\$v=19\$m=\d+,t=\d+,p=\d+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+$/;
+
 export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, OperatorRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     OperatorAdded: 1,
     OperatorScopeChosen: 1,
@@ -91,54 +86,73 @@ export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, 
     OperatorDisabled: 1,
     OperatorEnabled: 1,
   },
-};
 
-const SIGN_IN_NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/; // Safe in URLs, file names and log lines.
-const ARGON2ID_HASH = /^\$argon2id\$v=19\$m=\d+,t=\d+,p=\d+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+$/;
-
-function decide(command: OperatorCommand, operator: Operator): Decision<OperatorEvent, OperatorRefusal> {
-  if (command.type === 'AddOperator') {
-    const { operatorId, name, passwordHash, mustChange, at } = command;
-    if (operator.status !== 'absent') return refuse('already-exists');
-    if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
-    if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
-    const roles = sortedRoles(command.roles);
-    const ownRoles = sortedNames(command.ownRoles ?? []);
-    if (roles.length + ownRoles.length === 0) return refuse('no-role');
-    const events: OperatorEvent[] = [
-      { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
-    ];
-    if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
-    // Set atomically, so that the operator is never briefly unrestricted.
-    const { organisation } = command;
-    if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
-    return accept(...events);
-  }
-  if (operator.status === 'absent') return refuse('unknown');
-  switch (command.type) {
-    case 'ChooseScope': {
-      const { organisation, at } = command;
-      if (organisation === (operator.organisation ?? null)) return accept();
-      if (organisation !== null && isLastAdministrator(operator, command))
-        return refuse('last-administrator');
-      return accept({ type: 'OperatorScopeChosen', organisation, at });
-    }
-    case 'ChangeRoles':
-      return changeRoles(command, operator);
-    case 'ChangePassword': {
-      const { passwordHash, mustChange, at } = command;
+  decide(command, operator) {
+    if (command.type === 'AddOperator') {
+      const { operatorId, name, passwordHash, mustChange, at } = command;
+      if (operator.status !== 'absent') return refuse('already-exists');
+      if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
       if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
-      return accept({ type: 'OperatorPasswordChanged', passwordHash, mustChange, at });
+      const roles = sortedRoles(command.roles);
+      const ownRoles = sortedNames(command.ownRoles ?? []);
+      if (roles.length + ownRoles.length === 0) return refuse('no-role');
+      const events: OperatorEvent[] = [
+        { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
+      ];
+      if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+      // Set atomically, so that the operator is never briefly unrestricted.
+      const { organisation } = command;
+      if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
+      return accept(...events);
     }
-    case 'DisableOperator':
-      if (operator.status === 'disabled') return accept();
-      if (isLastAdministrator(operator, command)) return refuse('last-administrator');
-      return accept({ type: 'OperatorDisabled', at: command.at });
-    case 'EnableOperator':
-      if (operator.status === 'enabled') return accept();
-      return accept({ type: 'OperatorEnabled', at: command.at });
-  }
-}
+    if (operator.status === 'absent') return refuse('unknown');
+    switch (command.type) {
+      case 'ChooseScope': {
+        const { organisation, at } = command;
+        if (organisation === (operator.organisation ?? null)) return accept();
+        if (organisation !== null && isLastAdministrator(operator, command))
+          return refuse('last-administrator');
+        return accept({ type: 'OperatorScopeChosen', organisation, at });
+      }
+      case 'ChangeRoles':
+        return changeRoles(command, operator);
+      case 'ChangePassword': {
+        const { passwordHash, mustChange, at } = command;
+        if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
+        return accept({ type: 'OperatorPasswordChanged', passwordHash, mustChange, at });
+      }
+      case 'DisableOperator':
+        if (operator.status === 'disabled') return accept();
+        if (isLastAdministrator(operator, command)) return refuse('last-administrator');
+        return accept({ type: 'OperatorDisabled', at: command.at });
+      case 'EnableOperator':
+        if (operator.status === 'enabled') return accept();
+        return accept({ type: 'OperatorEnabled', at: command.at });
+    }
+  },
+
+  evolve(operator, event) {
+    if (event.type === 'OperatorAdded') {
+      const { operatorId, name, passwordHash, mustChange, roles } = event;
+      return { status: 'enabled', operatorId, name, passwordHash, mustChange, roles };
+    }
+    if (operator.status === 'absent') return operator;
+    switch (event.type) {
+      case 'OperatorScopeChosen':
+        return { ...operator, organisation: event.organisation };
+      case 'OperatorRolesChanged':
+        return { ...operator, roles: event.roles };
+      case 'OperatorOwnRolesChosen':
+        return { ...operator, ownRoles: event.ownRoles };
+      case 'OperatorPasswordChanged':
+        return { ...operator, passwordHash: event.passwordHash, mustChange: event.mustChange };
+      case 'OperatorDisabled':
+        return { ...operator, status: 'disabled' };
+      case 'OperatorEnabled':
+        return { ...operator, status: 'enabled' };
+    }
+  },
+};
 
 function changeRoles(
   command: Extract<OperatorCommand, { type: 'ChangeRoles' }>,
@@ -172,25 +186,3 @@ function isLastAdministrator(
 
 const sortedNames = (names: readonly string[]): string[] => [...new Set(names)].sort();
 const sortedRoles = (roles: readonly Role[]): Role[] => sortedNames(roles).filter(isRole);
-
-function evolve(operator: Operator, event: OperatorEvent): Operator {
-  if (event.type === 'OperatorAdded') {
-    const { operatorId, name, passwordHash, mustChange, roles } = event;
-    return { status: 'enabled', operatorId, name, passwordHash, mustChange, roles };
-  }
-  if (operator.status === 'absent') return operator;
-  switch (event.type) {
-    case 'OperatorScopeChosen':
-      return { ...operator, organisation: event.organisation };
-    case 'OperatorRolesChanged':
-      return { ...operator, roles: event.roles };
-    case 'OperatorOwnRolesChosen':
-      return { ...operator, ownRoles: event.ownRoles };
-    case 'OperatorPasswordChanged':
-      return { ...operator, passwordHash: event.passwordHash, mustChange: event.mustChange };
-    case 'OperatorDisabled':
-      return { ...operator, status: 'disabled' };
-    case 'OperatorEnabled':
-      return { ...operator, status: 'enabled' };
-  }
-}

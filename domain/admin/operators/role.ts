@@ -1,5 +1,5 @@
 /** The seven built-in operator roles. The admin server's role matrix defines their permissions. */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const ROLES = [
   'administrator',
@@ -26,23 +26,18 @@ export const ownRoleStream = (name: string): string => `role/${name}`;
 /** Safe in URLs, log lines and comma-separated lists. */
 export const OWN_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
-interface RoleDefinition {
-  readonly name: string;
-  readonly permissions: readonly string[];
-}
-
-export type OwnRoleCommand =
-  | ({ readonly type: 'DefineRole'; readonly at: Instant } & RoleDefinition)
+export type OwnRoleCommand = Timed<
+  | { type: 'DefineRole'; name: string; permissions: readonly string[] }
   | {
-      readonly type: 'RemoveRole';
+      type: 'RemoveRole';
       /** The number of operators who have the role, including disabled ones (from the read model). */
-      readonly holders: number;
-      readonly at: Instant;
-    };
+      holders: number;
+    }
+>;
 
-export type OwnRoleEvent =
-  | ({ readonly type: 'RoleDefined'; readonly at: Instant } & RoleDefinition)
-  | { readonly type: 'RoleRemoved'; readonly at: Instant };
+export type OwnRoleEvent = Timed<
+  { type: 'RoleDefined'; name: string; permissions: readonly string[] } | { type: 'RoleRemoved' }
+>;
 
 type OwnRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';
 
@@ -51,24 +46,24 @@ type OwnRole = readonly string[] | null;
 
 export const ownRoleDecider: Decider<OwnRoleCommand, OwnRoleEvent, OwnRole, OwnRoleRefusal> = {
   zero: null,
-  decide,
-  evolve: (_, event) => (event.type === 'RoleDefined' ? event.permissions : null),
   schemas: { RoleDefined: 1, RoleRemoved: 1 },
-};
 
-function decide(command: OwnRoleCommand, role: OwnRole): Decision<OwnRoleEvent, OwnRoleRefusal> {
-  switch (command.type) {
-    case 'DefineRole': {
-      const { name, at } = command;
-      if (!OWN_ROLE_NAME.test(name)) return refuse('malformed-name');
-      if (isRole(name)) return refuse('built-in-role');
-      const permissions = [...new Set(command.permissions)].sort();
-      return permissions.join() === role?.join()
-        ? accept()
-        : accept({ type: 'RoleDefined', name, permissions, at });
+  decide(command, role) {
+    switch (command.type) {
+      case 'DefineRole': {
+        const { name, at } = command;
+        if (!OWN_ROLE_NAME.test(name)) return refuse('malformed-name');
+        if (isRole(name)) return refuse('built-in-role');
+        const permissions = [...new Set(command.permissions)].sort();
+        return permissions.join() === role?.join()
+          ? accept()
+          : accept({ type: 'RoleDefined', name, permissions, at });
+      }
+      case 'RemoveRole':
+        if (role === null) return refuse('unknown');
+        return command.holders > 0 ? refuse('role-is-held') : accept({ type: 'RoleRemoved', at: command.at });
     }
-    case 'RemoveRole':
-      if (role === null) return refuse('unknown');
-      return command.holders > 0 ? refuse('role-is-held') : accept({ type: 'RoleRemoved', at: command.at });
-  }
-}
+  },
+
+  evolve: (_, event) => (event.type === 'RoleDefined' ? event.permissions : null),
+};

@@ -3,7 +3,7 @@
  *
  * Stream `operator-session/<id>`. The id is a digest of the cookie's token; the token itself is never stored.
  */
-import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const sessionStream = (id: string): string => `operator-session/${id}`;
 
@@ -27,12 +27,12 @@ export interface Opening {
 }
 
 /** These record what has already happened, so commands and events are the same. A gateway may record them late. */
-export type SessionEvent = { readonly at: Instant } & (
-  | ({ readonly type: 'OperatorSignedIn' } & Opening)
-  | { readonly type: 'OperatorSessionUsed' }
-  | { readonly type: 'OperatorConfirmed'; readonly method: SignInMethod }
-  | { readonly type: 'OperatorSessionEnded' }
-);
+export type SessionEvent = Timed<
+  | ({ type: 'OperatorSignedIn' } & Opening)
+  | { type: 'OperatorSessionUsed' }
+  | { type: 'OperatorConfirmed'; method: SignInMethod }
+  | { type: 'OperatorSessionEnded' }
+>;
 
 export interface Session extends Opening {
   readonly openedAt: Instant;
@@ -40,28 +40,26 @@ export interface Session extends Opening {
   readonly isEnded: boolean;
 }
 
-export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null, never> = {
+export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null> = {
   zero: null,
-  decide,
-  evolve,
   schemas: { OperatorSignedIn: 1, OperatorSessionUsed: 1, OperatorConfirmed: 1, OperatorSessionEnded: 1 },
+
+  decide(fact, session) {
+    const isNew = fact.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
+    return isNew ? accept(fact) : accept();
+  },
+
+  evolve(session, event) {
+    if (event.type === 'OperatorSignedIn') {
+      const { type: _, at, ...opening } = event;
+      return session ?? { ...opening, openedAt: at, usedAt: at, isEnded: false };
+    }
+    if (session === null) return null;
+    if (event.type === 'OperatorSessionEnded') return { ...session, isEnded: true };
+    const used = { ...session, usedAt: Math.max(session.usedAt, event.at) };
+    return event.type === 'OperatorConfirmed' ? { ...used, provenAt: event.at } : used;
+  },
 };
-
-function decide(fact: SessionEvent, session: Session | null): Decision<SessionEvent, never> {
-  const isNew = fact.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
-  return isNew ? accept(fact) : accept();
-}
-
-function evolve(session: Session | null, event: SessionEvent): Session | null {
-  if (event.type === 'OperatorSignedIn') {
-    const { type: _, at, ...opening } = event;
-    return session ?? { ...opening, openedAt: at, usedAt: at, isEnded: false };
-  }
-  if (session === null) return null;
-  if (event.type === 'OperatorSessionEnded') return { ...session, isEnded: true };
-  const used = { ...session, usedAt: Math.max(session.usedAt, event.at) };
-  return event.type === 'OperatorConfirmed' ? { ...used, provenAt: event.at } : used;
-}
 
 export const isRunning = ({ isEnded, usedAt, openedAt }: Session, now: Instant): boolean =>
   !isEnded && now - usedAt <= SESSION_IDLE_MS && now - openedAt <= SESSION_ABSOLUTE_MS;

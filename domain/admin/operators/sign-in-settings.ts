@@ -1,6 +1,6 @@
 /** Operator sign-in settings: the policy, the identity provider and the break-glass account. */
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const SIGN_IN_STREAM = 'sign-in';
 
@@ -29,20 +29,20 @@ export interface Provider {
   readonly roles: readonly { readonly value: string; readonly role: string }[];
 }
 
-export type SignInCommand = { readonly at: Instant } & (
-  | { readonly type: 'SetPolicy'; readonly policy: SignInPolicy }
-  | { readonly type: 'SetProvider'; readonly provider: Provider | null }
-  | { readonly type: 'ChooseBreakGlass'; readonly operator: string }
-  | { readonly type: 'AcknowledgeBreakGlass'; readonly sessions: readonly string[] }
-);
+export type SignInCommand = Timed<
+  | { type: 'SetPolicy'; policy: SignInPolicy }
+  | { type: 'SetProvider'; provider: Provider | null }
+  | { type: 'ChooseBreakGlass'; operator: string }
+  | { type: 'AcknowledgeBreakGlass'; sessions: readonly string[] }
+>;
 
-export type SignInEvent = { readonly at: Instant } & (
-  | { readonly type: 'SignInPolicySet'; readonly policy: SignInPolicy }
-  | { readonly type: 'SignInProviderSet'; readonly provider: Provider }
-  | { readonly type: 'SignInProviderRemoved' }
-  | { readonly type: 'BreakGlassChosen'; readonly operator: string }
-  | { readonly type: 'BreakGlassAcknowledged'; readonly sessions: readonly string[] }
-);
+export type SignInEvent = Timed<
+  | { type: 'SignInPolicySet'; policy: SignInPolicy }
+  | { type: 'SignInProviderSet'; provider: Provider }
+  | { type: 'SignInProviderRemoved' }
+  | { type: 'BreakGlassChosen'; operator: string }
+  | { type: 'BreakGlassAcknowledged'; sessions: readonly string[] }
+>;
 
 export interface SignInSettings {
   readonly policy: SignInPolicy;
@@ -53,9 +53,10 @@ export interface SignInSettings {
   readonly acknowledged: readonly string[];
 }
 
-type Refusal = 'already-exists';
+const isSame = (a: object | null, b: object | null): boolean =>
+  canonicalJson({ it: a }).join() === canonicalJson({ it: b }).join();
 
-export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, Refusal> = {
+export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 'already-exists'> = {
   // Both are off by default, so that scripts that hold a session keep working after an upgrade.
   zero: {
     policy: { secondFactor: false, confirmDangerous: false },
@@ -63,8 +64,6 @@ export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 
     breakGlass: null,
     acknowledged: [],
   },
-  decide,
-  evolve,
   schemas: {
     SignInPolicySet: 1,
     SignInProviderSet: 1,
@@ -72,48 +71,45 @@ export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 
     BreakGlassChosen: 1,
     BreakGlassAcknowledged: 1,
   },
+
+  decide(command, settings) {
+    const { at } = command;
+    switch (command.type) {
+      case 'SetPolicy': {
+        const { secondFactor, confirmDangerous } = command.policy;
+        const policy = { secondFactor, confirmDangerous };
+        return isSame(policy, settings.policy) ? accept() : accept({ type: 'SignInPolicySet', policy, at });
+      }
+      case 'SetProvider': {
+        const { provider } = command;
+        if (isSame(provider, settings.provider)) return accept();
+        if (provider === null) return accept({ type: 'SignInProviderRemoved', at });
+        return accept({ type: 'SignInProviderSet', provider, at });
+      }
+      case 'ChooseBreakGlass':
+        if (settings.breakGlass === command.operator) return accept();
+        // The previous account would remain an administrator whose use raises no alert.
+        if (settings.breakGlass !== null) return refuse('already-exists');
+        return accept({ type: 'BreakGlassChosen', operator: command.operator, at });
+      case 'AcknowledgeBreakGlass': {
+        const sessions = command.sessions.filter((id) => !settings.acknowledged.includes(id));
+        return sessions.length === 0 ? accept() : accept({ type: 'BreakGlassAcknowledged', sessions, at });
+      }
+    }
+  },
+
+  evolve(settings, event) {
+    switch (event.type) {
+      case 'SignInPolicySet':
+        return { ...settings, policy: event.policy };
+      case 'SignInProviderSet':
+        return { ...settings, provider: event.provider };
+      case 'SignInProviderRemoved':
+        return { ...settings, provider: null };
+      case 'BreakGlassChosen':
+        return { ...settings, breakGlass: event.operator };
+      case 'BreakGlassAcknowledged':
+        return { ...settings, acknowledged: [...settings.acknowledged, ...event.sessions] };
+    }
+  },
 };
-
-const isSame = (a: object | null, b: object | null): boolean =>
-  canonicalJson({ it: a }).join() === canonicalJson({ it: b }).join();
-
-function decide(command: SignInCommand, settings: SignInSettings): Decision<SignInEvent, Refusal> {
-  const { at } = command;
-  switch (command.type) {
-    case 'SetPolicy': {
-      const { secondFactor, confirmDangerous } = command.policy;
-      const policy = { secondFactor, confirmDangerous };
-      return isSame(policy, settings.policy) ? accept() : accept({ type: 'SignInPolicySet', policy, at });
-    }
-    case 'SetProvider': {
-      const { provider } = command;
-      if (isSame(provider, settings.provider)) return accept();
-      if (provider === null) return accept({ type: 'SignInProviderRemoved', at });
-      return accept({ type: 'SignInProviderSet', provider, at });
-    }
-    case 'ChooseBreakGlass':
-      if (settings.breakGlass === command.operator) return accept();
-      // The previous account would remain an administrator whose use raises no alert.
-      if (settings.breakGlass !== null) return refuse('already-exists');
-      return accept({ type: 'BreakGlassChosen', operator: command.operator, at });
-    case 'AcknowledgeBreakGlass': {
-      const sessions = command.sessions.filter((id) => !settings.acknowledged.includes(id));
-      return sessions.length === 0 ? accept() : accept({ type: 'BreakGlassAcknowledged', sessions, at });
-    }
-  }
-}
-
-function evolve(settings: SignInSettings, event: SignInEvent): SignInSettings {
-  switch (event.type) {
-    case 'SignInPolicySet':
-      return { ...settings, policy: event.policy };
-    case 'SignInProviderSet':
-      return { ...settings, provider: event.provider };
-    case 'SignInProviderRemoved':
-      return { ...settings, provider: null };
-    case 'BreakGlassChosen':
-      return { ...settings, breakGlass: event.operator };
-    case 'BreakGlassAcknowledged':
-      return { ...settings, acknowledged: [...settings.acknowledged, ...event.sessions] };
-  }
-}

@@ -4,7 +4,7 @@
  * Stream `first-run/<node>`. A null answer means that the question was skipped.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 import { RULE_SET_TEMPLATES } from '#domain/policy/rule-set-templates.ts';
 
 export const firstRunStream = (node: string): string => `first-run/${node}`;
@@ -72,13 +72,9 @@ export const answersSchema = z.strictObject({
 
 export type Answers = z.infer<typeof answersSchema>;
 
-type FirstRunCommand =
-  | { readonly type: 'AnswerFirstRun'; readonly answers: Answers; readonly at: Instant }
-  | { readonly type: 'DeclineFirstRun'; readonly at: Instant };
+type FirstRunCommand = Timed<{ type: 'AnswerFirstRun'; answers: Answers } | { type: 'DeclineFirstRun' }>;
 
-type FirstRunEvent =
-  | { readonly type: 'FirstRunAnswered'; readonly answers: Answers; readonly at: Instant }
-  | { readonly type: 'FirstRunDeclined'; readonly at: Instant };
+type FirstRunEvent = Timed<{ type: 'FirstRunAnswered'; answers: Answers } | { type: 'FirstRunDeclined' }>;
 
 interface FirstRun {
   readonly answers: Answers;
@@ -86,7 +82,7 @@ interface FirstRun {
   readonly isDeclined: boolean;
 }
 
-export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun, never> = {
+export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> = {
   zero: { answers: {}, isDeclined: false },
   decide(command, { isDeclined }) {
     const { at } = command;

@@ -3,7 +3,7 @@
  *
  * Stream `settings/<node>`. A change is recorded before the file is written, so no change goes unrecorded.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const settingsStream = (node: string): string => `settings/${node}`;
 
@@ -14,13 +14,13 @@ export interface ChangedEntry {
   readonly after: string;
 }
 
-type SettingsCommand =
-  | { readonly type: 'ChangeSettings'; readonly entries: readonly ChangedEntry[]; readonly at: Instant }
-  | { readonly type: 'PutBackSettings'; readonly problem: string; readonly at: Instant };
+type SettingsCommand = Timed<
+  { type: 'ChangeSettings'; entries: readonly ChangedEntry[] } | { type: 'PutBackSettings'; problem: string }
+>;
 
-type SettingsEvent =
-  | { readonly type: 'SettingsChanged'; readonly entries: readonly ChangedEntry[]; readonly at: Instant }
-  | { readonly type: 'SettingsPutBack'; readonly problem: string; readonly at: Instant };
+type SettingsEvent = Timed<
+  { type: 'SettingsChanged'; entries: readonly ChangedEntry[] } | { type: 'SettingsPutBack'; problem: string }
+>;
 
 /** The last change. If it was rolled back, `problem` says why. */
 export type LastChange = {
@@ -29,7 +29,7 @@ export type LastChange = {
   readonly problem: string | null;
 } | null;
 
-export const settingsDecider: Decider<SettingsCommand, SettingsEvent, LastChange, never> = {
+export const settingsDecider: Decider<SettingsCommand, SettingsEvent, LastChange> = {
   zero: null,
   decide(command, last) {
     const { at } = command;

@@ -37,7 +37,7 @@ type MachineEvent = MachineAction & { readonly at: Instant };
 export const machineStream = (node: string): string => `machine/${node}`;
 
 /** Commands are recorded as they are, since the action has already happened. */
-export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null, never> = {
+export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null> = {
   zero: null,
   decide: (act) => accept(act),
   evolve: () => null,

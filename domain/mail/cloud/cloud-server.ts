@@ -5,7 +5,14 @@
  * Stream `cloud-server/<name>`. Returning mail can be enabled only after a test with a null sender has succeeded. The
  * cloud accepts such messages on the certificate alone, so a wrong certificate would lose every bounce.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, routeKey } from './cloud-settings.ts';
 
 export const cloudServerStream = (name: string): string => `cloud-server/${name}`;
@@ -51,35 +58,31 @@ export interface CloudCertificate {
 export const CLOUD_TESTS = ['arrival', 'bounce-in', 'bounce-out'] as const;
 export type CloudTest = (typeof CLOUD_TESTS)[number];
 
-export type CloudServerCommand =
+export type CloudServerCommand = Timed<
   | {
-      readonly type: 'AddCloudServer';
-      readonly name: string;
-      readonly settings: CloudSettings;
-      readonly words: Readonly<Record<WordUse, CloudWord>>;
-      readonly at: Instant;
+      type: 'AddCloudServer';
+      name: string;
+      settings: CloudSettings;
+      words: Readonly<Record<WordUse, CloudWord>>;
     }
-  | { readonly type: 'ChangeCloudServer'; readonly settings: CloudSettings; readonly at: Instant }
-  | {
-      readonly type: 'ChangeCloudWord';
-      readonly use: WordUse;
-      readonly word: CloudWord;
-      readonly at: Instant;
-    }
-  | { readonly type: 'DropOldCloudWord'; readonly use: WordUse; readonly at: Instant }
-  | { readonly type: 'SetCloudCertificate'; readonly certificate: CloudCertificate; readonly at: Instant }
-  | { readonly type: 'PassCloudTest'; readonly test: CloudTest; readonly at: Instant }
-  | { readonly type: 'SwitchCloudReturn'; readonly on: boolean; readonly at: Instant }
-  | { readonly type: 'RemoveCloudServer'; readonly at: Instant };
+  | { type: 'ChangeCloudServer'; settings: CloudSettings }
+  | { type: 'ChangeCloudWord'; use: WordUse; word: CloudWord }
+  | { type: 'DropOldCloudWord'; use: WordUse }
+  | { type: 'SetCloudCertificate'; certificate: CloudCertificate }
+  | { type: 'PassCloudTest'; test: CloudTest }
+  | { type: 'SwitchCloudReturn'; on: boolean }
+  | { type: 'RemoveCloudServer' }
+>;
 
-export type CloudServerEvent =
-  | { readonly type: 'CloudServerSet'; readonly settings: CloudSettings; readonly at: Instant }
-  | { readonly type: 'CloudWordSet'; readonly use: WordUse; readonly word: CloudWord; readonly at: Instant }
-  | { readonly type: 'OldCloudWordDropped'; readonly use: WordUse; readonly at: Instant }
-  | { readonly type: 'CloudCertificateSet'; readonly certificate: CloudCertificate; readonly at: Instant }
-  | { readonly type: 'CloudTestPassed'; readonly test: CloudTest; readonly at: Instant }
-  | { readonly type: 'CloudReturnSwitched'; readonly on: boolean; readonly at: Instant }
-  | { readonly type: 'CloudServerRemoved'; readonly at: Instant };
+export type CloudServerEvent = Timed<
+  | { type: 'CloudServerSet'; settings: CloudSettings }
+  | { type: 'CloudWordSet'; use: WordUse; word: CloudWord }
+  | { type: 'OldCloudWordDropped'; use: WordUse }
+  | { type: 'CloudCertificateSet'; certificate: CloudCertificate }
+  | { type: 'CloudTestPassed'; test: CloudTest }
+  | { type: 'CloudReturnSwitched'; on: boolean }
+  | { type: 'CloudServerRemoved' }
+>;
 
 /** `in-use`: mail is currently returned on this route. `not-tested`, `no-certificate`: returning mail cannot be enabled yet. */
 export type CloudServerRefusal =
@@ -113,8 +116,6 @@ export const cloudServerDecider: Decider<
   CloudServerRefusal
 > = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     CloudServerSet: 1,
     CloudWordSet: 1,
@@ -124,60 +125,91 @@ export const cloudServerDecider: Decider<
     CloudReturnSwitched: 1,
     CloudServerRemoved: 1,
   },
-};
 
-function decide(
-  command: CloudServerCommand,
-  state: CloudServer,
-): Decision<CloudServerEvent, CloudServerRefusal> {
-  const { at } = command;
-  if (command.type === 'AddCloudServer') {
-    if (state.status === 'here') return refuse('already-there');
-    const settings = cloudSettingsSchema.safeParse(command.settings);
-    if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
-    const words = WORD_USES.map((use): CloudServerEvent => {
-      return { type: 'CloudWordSet', use, word: wordOf(command.words[use]), at };
-    });
-    return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...words);
-  }
-  if (state.status !== 'here') return refuse('unknown');
-  switch (command.type) {
-    case 'ChangeCloudServer':
-      return changed(command.settings, state, at);
-    case 'ChangeCloudWord': {
-      const { use } = command;
-      // A third token would invalidate one that the cloud rules may still use.
-      if (state.words[use]?.before) return refuse('old-word-counts');
-      return accept({ type: 'CloudWordSet', use, word: wordOf(command.word), at });
-    }
-    case 'DropOldCloudWord':
-      return state.words[command.use]?.before
-        ? accept({ type: 'OldCloudWordDropped', use: command.use, at })
-        : accept();
-    case 'SetCloudCertificate': {
-      const { certificate, key, names, notAfterMs } = command.certificate;
-      if (state.certificate?.certificate === certificate) return accept();
-      // A renewed certificate has the same names. With different names, the cloud could not attribute mail to the
-      // tenant.
-      const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
-      if (state.returns && !isRenewed) return refuse('in-use');
-      return accept({
-        type: 'CloudCertificateSet',
-        certificate: { certificate, key, names, notAfterMs },
-        at,
+  decide(command, state) {
+    const { at } = command;
+    if (command.type === 'AddCloudServer') {
+      if (state.status === 'here') return refuse('already-there');
+      const settings = cloudSettingsSchema.safeParse(command.settings);
+      if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
+      const words = WORD_USES.map((use): CloudServerEvent => {
+        return { type: 'CloudWordSet', use, word: wordOf(command.words[use]), at };
       });
+      return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...words);
     }
-    case 'PassCloudTest':
-      return accept({ type: 'CloudTestPassed', test: command.test, at });
-    case 'SwitchCloudReturn': {
-      if (command.on === state.returns) return accept();
-      const problem = command.on ? returnBlocker(state) : null;
-      return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });
+    if (state.status !== 'here') return refuse('unknown');
+    switch (command.type) {
+      case 'ChangeCloudServer':
+        return changed(command.settings, state, at);
+      case 'ChangeCloudWord': {
+        const { use } = command;
+        // A third token would invalidate one that the cloud rules may still use.
+        if (state.words[use]?.before) return refuse('old-word-counts');
+        return accept({ type: 'CloudWordSet', use, word: wordOf(command.word), at });
+      }
+      case 'DropOldCloudWord':
+        return state.words[command.use]?.before
+          ? accept({ type: 'OldCloudWordDropped', use: command.use, at })
+          : accept();
+      case 'SetCloudCertificate': {
+        const { certificate, key, names, notAfterMs } = command.certificate;
+        if (state.certificate?.certificate === certificate) return accept();
+        // A renewed certificate has the same names. With different names, the cloud could not attribute mail to the
+        // tenant.
+        const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
+        if (state.returns && !isRenewed) return refuse('in-use');
+        return accept({
+          type: 'CloudCertificateSet',
+          certificate: { certificate, key, names, notAfterMs },
+          at,
+        });
+      }
+      case 'PassCloudTest':
+        return accept({ type: 'CloudTestPassed', test: command.test, at });
+      case 'SwitchCloudReturn': {
+        if (command.on === state.returns) return accept();
+        const problem = command.on ? returnBlocker(state) : null;
+        return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });
+      }
+      case 'RemoveCloudServer':
+        return accept({ type: 'CloudServerRemoved', at });
     }
-    case 'RemoveCloudServer':
-      return accept({ type: 'CloudServerRemoved', at });
-  }
-}
+  },
+
+  evolve(before, event) {
+    if (event.type === 'CloudServerRemoved') return { status: 'removed' };
+    if (event.type === 'CloudServerSet') {
+      const settings = cloudSettingsSchema.parse(event.settings);
+      if (before.status !== 'here') return { ...INITIAL_STATE, settings };
+      const isSameRoute = routeKey(settings) === routeKey(before.settings);
+      return { ...before, settings, passed: isSameRoute ? before.passed : {} };
+    }
+    if (before.status !== 'here') return before;
+    switch (event.type) {
+      case 'CloudWordSet': {
+        const words = { now: event.word, before: before.words[event.use]?.now ?? null };
+        return { ...before, words: { ...before.words, [event.use]: words } };
+      }
+      case 'OldCloudWordDropped': {
+        const known = before.words[event.use];
+        return known
+          ? { ...before, words: { ...before.words, [event.use]: { ...known, before: null } } }
+          : before;
+      }
+      case 'CloudCertificateSet': {
+        const { names } = event.certificate;
+        const isRenewed = before.certificate?.names.every((name) => names.includes(name)) ?? false;
+        const { arrival } = before.passed;
+        const passed = isRenewed ? before.passed : arrival === undefined ? {} : { arrival };
+        return { ...before, certificate: event.certificate, passed };
+      }
+      case 'CloudTestPassed':
+        return { ...before, passed: { ...before.passed, [event.test]: event.at } };
+      case 'CloudReturnSwitched':
+        return { ...before, returns: event.on };
+    }
+  },
+};
 
 function changed(
   wanted: CloudSettings,
@@ -214,37 +246,3 @@ const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
   passed: {},
   returns: false,
 };
-
-function evolve(before: CloudServer, event: CloudServerEvent): CloudServer {
-  if (event.type === 'CloudServerRemoved') return { status: 'removed' };
-  if (event.type === 'CloudServerSet') {
-    const settings = cloudSettingsSchema.parse(event.settings);
-    if (before.status !== 'here') return { ...INITIAL_STATE, settings };
-    const isSameRoute = routeKey(settings) === routeKey(before.settings);
-    return { ...before, settings, passed: isSameRoute ? before.passed : {} };
-  }
-  if (before.status !== 'here') return before;
-  switch (event.type) {
-    case 'CloudWordSet': {
-      const words = { now: event.word, before: before.words[event.use]?.now ?? null };
-      return { ...before, words: { ...before.words, [event.use]: words } };
-    }
-    case 'OldCloudWordDropped': {
-      const known = before.words[event.use];
-      return known
-        ? { ...before, words: { ...before.words, [event.use]: { ...known, before: null } } }
-        : before;
-    }
-    case 'CloudCertificateSet': {
-      const { names } = event.certificate;
-      const isRenewed = before.certificate?.names.every((name) => names.includes(name)) ?? false;
-      const { arrival } = before.passed;
-      const passed = isRenewed ? before.passed : arrival === undefined ? {} : { arrival };
-      return { ...before, certificate: event.certificate, passed };
-    }
-    case 'CloudTestPassed':
-      return { ...before, passed: { ...before.passed, [event.test]: event.at } };
-    case 'CloudReturnSwitched':
-      return { ...before, returns: event.on };
-  }
-}

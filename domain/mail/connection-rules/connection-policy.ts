@@ -3,25 +3,26 @@
  *
  * Each is replaced as a whole, so that no message is ever checked against a partial change.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { ConnectionRule } from './connection-rule.ts';
 import type { ReceiveLimits } from './receive-limits.ts';
 
 export const CONNECTION_POLICY_STREAM = 'door';
 
-export type ConnectionPolicyCommand =
+export type ConnectionPolicyCommand = Timed<
   | {
-      readonly type: 'SetConnectionRules';
-      readonly rules: readonly ConnectionRule[];
+      type: 'SetConnectionRules';
+      rules: readonly ConnectionRule[];
       /** The version that the change is based on. */
-      readonly version: number;
-      readonly at: Instant;
+      version: number;
     }
-  | { readonly type: 'SetReceiveLimits'; readonly limits: ReceiveLimits; readonly at: Instant };
+  | { type: 'SetReceiveLimits'; limits: ReceiveLimits }
+>;
 
-export type ConnectionPolicyEvent =
-  | { readonly type: 'ConnectionRulesSet'; readonly rules: readonly ConnectionRule[]; readonly at: Instant }
-  | { readonly type: 'ReceiveLimitsSet'; readonly limits: ReceiveLimits; readonly at: Instant };
+export type ConnectionPolicyEvent = Timed<
+  | { type: 'ConnectionRulesSet'; rules: readonly ConnectionRule[] }
+  | { type: 'ReceiveLimitsSet'; limits: ReceiveLimits }
+>;
 
 export interface ConnectionPolicy {
   readonly rules: readonly ConnectionRule[];
@@ -37,31 +38,26 @@ export const connectionPolicyDecider: Decider<
   'list-changed'
 > = {
   zero: { rules: [], limits: {}, version: 0 },
-  decide,
-  evolve,
   schemas: { ConnectionRulesSet: 1, ReceiveLimitsSet: 1 },
+
+  decide(command, policy) {
+    if (command.type === 'SetReceiveLimits') {
+      const { limits, at } = command;
+      return isSame(limits, policy.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
+    }
+    const { rules, version, at } = command;
+    if (isSame(rules, policy.rules)) return accept();
+    return version === policy.version
+      ? accept({ type: 'ConnectionRulesSet', rules, at })
+      : refuse('list-changed');
+  },
+
+  evolve(policy, event) {
+    return event.type === 'ReceiveLimitsSet'
+      ? { ...policy, limits: event.limits }
+      : { ...policy, rules: event.rules, version: policy.version + 1 };
+  },
 };
-
-function decide(
-  command: ConnectionPolicyCommand,
-  policy: ConnectionPolicy,
-): Decision<ConnectionPolicyEvent, 'list-changed'> {
-  if (command.type === 'SetReceiveLimits') {
-    const { limits, at } = command;
-    return isSame(limits, policy.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
-  }
-  const { rules, version, at } = command;
-  if (isSame(rules, policy.rules)) return accept();
-  return version === policy.version
-    ? accept({ type: 'ConnectionRulesSet', rules, at })
-    : refuse('list-changed');
-}
-
-function evolve(policy: ConnectionPolicy, event: ConnectionPolicyEvent): ConnectionPolicy {
-  return event.type === 'ReceiveLimitsSet'
-    ? { ...policy, limits: event.limits }
-    : { ...policy, rules: event.rules, version: policy.version + 1 };
-}
 
 /** Ignores key order, because events are read back from the event log with sorted keys. */
 function isSame(a: unknown, b: unknown): boolean {

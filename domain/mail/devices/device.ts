@@ -8,7 +8,14 @@
 
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 const SENDERS_MAX = 200;
 const PEERS_MAX = 100;
@@ -35,41 +42,26 @@ interface DevicePasswordFacts {
   readonly oldUntilMs: number | null;
 }
 
-export type DeviceCommand =
-  | {
-      readonly type: 'AddDevice';
-      readonly name: string;
-      readonly settings: DeviceSettings;
-      readonly at: Instant;
-    }
-  | { readonly type: 'ChangeDevice'; readonly settings: DeviceSettings; readonly at: Instant }
-  | ({ readonly type: 'SetDevicePassword'; readonly at: Instant } & DevicePasswordFacts)
-  | { readonly type: 'DropDevicePasswords'; readonly at: Instant }
-  | { readonly type: 'TrustDeviceCertificate'; readonly certificate: DeviceCertificate; readonly at: Instant }
-  | {
-      readonly type: 'DistrustDeviceCertificate';
-      readonly certificate: DeviceCertificate;
-      readonly at: Instant;
-    }
-  | { readonly type: 'SwitchDevice'; readonly on: boolean; readonly at: Instant }
-  | { readonly type: 'RemoveDevice'; readonly at: Instant };
+export type DeviceCommand = Timed<
+  | { type: 'AddDevice'; name: string; settings: DeviceSettings }
+  | { type: 'ChangeDevice'; settings: DeviceSettings }
+  | ({ type: 'SetDevicePassword' } & DevicePasswordFacts)
+  | { type: 'DropDevicePasswords' }
+  | { type: 'TrustDeviceCertificate'; certificate: DeviceCertificate }
+  | { type: 'DistrustDeviceCertificate'; certificate: DeviceCertificate }
+  | { type: 'SwitchDevice'; on: boolean }
+  | { type: 'RemoveDevice' }
+>;
 
-export type DeviceEvent =
-  | { readonly type: 'DeviceSet'; readonly settings: DeviceSettings; readonly at: Instant }
-  | ({ readonly type: 'DevicePasswordSet'; readonly at: Instant } & DevicePasswordFacts)
-  | { readonly type: 'DevicePasswordsDropped'; readonly at: Instant }
-  | {
-      readonly type: 'DeviceCertificateTrusted';
-      readonly certificate: DeviceCertificate;
-      readonly at: Instant;
-    }
-  | {
-      readonly type: 'DeviceCertificateDistrusted';
-      readonly certificate: DeviceCertificate;
-      readonly at: Instant;
-    }
-  | { readonly type: 'DeviceSwitched'; readonly on: boolean; readonly at: Instant }
-  | { readonly type: 'DeviceRemoved'; readonly at: Instant };
+export type DeviceEvent = Timed<
+  | { type: 'DeviceSet'; settings: DeviceSettings }
+  | ({ type: 'DevicePasswordSet' } & DevicePasswordFacts)
+  | { type: 'DevicePasswordsDropped' }
+  | { type: 'DeviceCertificateTrusted'; certificate: DeviceCertificate }
+  | { type: 'DeviceCertificateDistrusted'; certificate: DeviceCertificate }
+  | { type: 'DeviceSwitched'; on: boolean }
+  | { type: 'DeviceRemoved' }
+>;
 
 export type DeviceRefusal =
   | 'already-exists'
@@ -102,8 +94,6 @@ const OVERLAP_MS_MAX = 90 * 86_400_000;
 
 export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     DeviceSet: 1,
     DevicePasswordSet: 1,
@@ -113,48 +103,77 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     DeviceSwitched: 1,
     DeviceRemoved: 1,
   },
-};
 
-function decide(command: DeviceCommand, device: Device): Decision<DeviceEvent, DeviceRefusal> {
-  const { at } = command;
-  if (command.type === 'AddDevice') {
-    if (device.status === 'here') return refuse('already-exists');
-    if (!NAME.test(command.name)) return refuse('malformed-name');
-    return set(command.settings, null, at);
-  }
-  if (device.status !== 'here') return refuse('unknown');
-  switch (command.type) {
-    case 'ChangeDevice':
-      return set(command.settings, device.settings, at);
-    case 'SetDevicePassword': {
-      const { verifier, oldUntilMs } = command;
-      if (!VERIFIER.test(verifier)) return refuse('malformed');
-      if (device.passwords[0]?.verifier === verifier) return accept();
-      if (oldUntilMs !== null && (oldUntilMs <= at || oldUntilMs > at + OVERLAP_MS_MAX))
-        return refuse('no-such-time');
-      return accept({ type: 'DevicePasswordSet', verifier, oldUntilMs, at });
+  decide(command, device) {
+    const { at } = command;
+    if (command.type === 'AddDevice') {
+      if (device.status === 'here') return refuse('already-exists');
+      if (!NAME.test(command.name)) return refuse('malformed-name');
+      return set(command.settings, null, at);
     }
-    case 'DropDevicePasswords':
-      return device.passwords.length === 0 ? accept() : accept({ type: 'DevicePasswordsDropped', at });
-    case 'TrustDeviceCertificate': {
-      const certificate = certificateOf(command.certificate);
-      if (certificate === null) return refuse('malformed');
-      if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
-      if (has(device, certificate)) return accept();
-      if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
-      return accept({ type: 'DeviceCertificateTrusted', certificate, at });
+    if (device.status !== 'here') return refuse('unknown');
+    switch (command.type) {
+      case 'ChangeDevice':
+        return set(command.settings, device.settings, at);
+      case 'SetDevicePassword': {
+        const { verifier, oldUntilMs } = command;
+        if (!VERIFIER.test(verifier)) return refuse('malformed');
+        if (device.passwords[0]?.verifier === verifier) return accept();
+        if (oldUntilMs !== null && (oldUntilMs <= at || oldUntilMs > at + OVERLAP_MS_MAX))
+          return refuse('no-such-time');
+        return accept({ type: 'DevicePasswordSet', verifier, oldUntilMs, at });
+      }
+      case 'DropDevicePasswords':
+        return device.passwords.length === 0 ? accept() : accept({ type: 'DevicePasswordsDropped', at });
+      case 'TrustDeviceCertificate': {
+        const certificate = certificateOf(command.certificate);
+        if (certificate === null) return refuse('malformed');
+        if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
+        if (has(device, certificate)) return accept();
+        if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
+        return accept({ type: 'DeviceCertificateTrusted', certificate, at });
+      }
+      case 'DistrustDeviceCertificate': {
+        const certificate = certificateOf(command.certificate);
+        if (certificate === null || !has(device, certificate)) return refuse('unknown');
+        return accept({ type: 'DeviceCertificateDistrusted', certificate, at });
+      }
+      case 'SwitchDevice':
+        return command.on === device.isOn ? accept() : accept({ type: 'DeviceSwitched', on: command.on, at });
+      case 'RemoveDevice':
+        return accept({ type: 'DeviceRemoved', at });
     }
-    case 'DistrustDeviceCertificate': {
-      const certificate = certificateOf(command.certificate);
-      if (certificate === null || !has(device, certificate)) return refuse('unknown');
-      return accept({ type: 'DeviceCertificateDistrusted', certificate, at });
+  },
+
+  evolve(before, event) {
+    if (event.type === 'DeviceRemoved') return { status: 'removed' };
+    if (event.type === 'DeviceSet') {
+      const settings = deviceSettingsSchema.parse(event.settings);
+      if (before.status === 'here') return { ...before, settings };
+      return { status: 'here', settings, passwords: [], certificates: [], isOn: true };
     }
-    case 'SwitchDevice':
-      return command.on === device.isOn ? accept() : accept({ type: 'DeviceSwitched', on: command.on, at });
-    case 'RemoveDevice':
-      return accept({ type: 'DeviceRemoved', at });
-  }
-}
+    if (before.status !== 'here') return before;
+    switch (event.type) {
+      case 'DevicePasswordSet': {
+        const { verifier, oldUntilMs, at } = event;
+        const [last] = before.passwords;
+        const old = last && oldUntilMs !== null ? [{ ...last, untilMs: oldUntilMs }] : [];
+        return { ...before, passwords: [{ verifier, setAt: at, untilMs: null }, ...old] };
+      }
+      case 'DevicePasswordsDropped':
+        return { ...before, passwords: [] };
+      case 'DeviceCertificateTrusted':
+        return { ...before, certificates: [...before.certificates, event.certificate] };
+      case 'DeviceCertificateDistrusted':
+        return {
+          ...before,
+          certificates: before.certificates.filter((item) => !isSame(item, event.certificate)),
+        };
+      case 'DeviceSwitched':
+        return { ...before, isOn: event.on };
+    }
+  },
+};
 
 function set(
   wanted: DeviceSettings,
@@ -188,35 +207,6 @@ const isSame = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
     : b.by === 'name' && a.name === b.name && a.authority === b.authority;
 const has = ({ certificates }: KnownDevice, certificate: DeviceCertificate): boolean =>
   certificates.some((item) => isSame(item, certificate));
-
-function evolve(before: Device, event: DeviceEvent): Device {
-  if (event.type === 'DeviceRemoved') return { status: 'removed' };
-  if (event.type === 'DeviceSet') {
-    const settings = deviceSettingsSchema.parse(event.settings);
-    if (before.status === 'here') return { ...before, settings };
-    return { status: 'here', settings, passwords: [], certificates: [], isOn: true };
-  }
-  if (before.status !== 'here') return before;
-  switch (event.type) {
-    case 'DevicePasswordSet': {
-      const { verifier, oldUntilMs, at } = event;
-      const [last] = before.passwords;
-      const old = last && oldUntilMs !== null ? [{ ...last, untilMs: oldUntilMs }] : [];
-      return { ...before, passwords: [{ verifier, setAt: at, untilMs: null }, ...old] };
-    }
-    case 'DevicePasswordsDropped':
-      return { ...before, passwords: [] };
-    case 'DeviceCertificateTrusted':
-      return { ...before, certificates: [...before.certificates, event.certificate] };
-    case 'DeviceCertificateDistrusted':
-      return {
-        ...before,
-        certificates: before.certificates.filter((item) => !isSame(item, event.certificate)),
-      };
-    case 'DeviceSwitched':
-      return { ...before, isOn: event.on };
-  }
-}
 
 /** An address pattern as in rules: `scan@example.org`, `example.org`, `*`. */
 const pattern = z

@@ -7,7 +7,7 @@
  */
 
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const dkimStream = (domain: string): string => `dkim/${domain}`;
 
@@ -20,23 +20,20 @@ export interface DkimKey {
   readonly publicKey: Base64Url;
 }
 
-interface NewDkimKeys {
-  readonly name: string;
-  readonly keys: readonly DkimKey[];
-}
+export type DkimCommand = Timed<
+  | { type: 'MakeDkimKeys'; name: string; keys: readonly DkimKey[] }
+  | { type: 'SignWithDkimKeys'; name: string }
+  | { type: 'StopDkimSigning' }
+  | { type: 'RevokeDkimKeys'; name: string }
+>;
 
-export type DkimCommand =
-  | ({ readonly type: 'MakeDkimKeys'; readonly at: Instant } & NewDkimKeys)
-  | { readonly type: 'SignWithDkimKeys'; readonly name: string; readonly at: Instant }
-  | { readonly type: 'StopDkimSigning'; readonly at: Instant }
-  | { readonly type: 'RevokeDkimKeys'; readonly name: string; readonly at: Instant };
-
-export type DkimEvent =
-  | ({ readonly type: 'DkimKeysMade'; readonly at: Instant } & NewDkimKeys)
+export type DkimEvent = Timed<
+  | { type: 'DkimKeysMade'; name: string; keys: readonly DkimKey[] }
   /** The keys that were signing until then become `former`. */
-  | { readonly type: 'DkimSigningBegun'; readonly name: string; readonly at: Instant }
-  | { readonly type: 'DkimSigningStopped'; readonly at: Instant }
-  | { readonly type: 'DkimKeysRevoked'; readonly name: string; readonly at: Instant };
+  | { type: 'DkimSigningBegun'; name: string }
+  | { type: 'DkimSigningStopped' }
+  | { type: 'DkimKeysRevoked'; name: string }
+>;
 
 export type DkimRefusal = 'unknown' | 'revoked' | 'already-known' | 'malformed' | 'others-wait';
 
@@ -57,57 +54,57 @@ const SELECTOR = /^[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?$/;
 
 export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusal> = {
   zero: [],
-  decide,
-  evolve,
   schemas: { DkimKeysMade: 1, DkimSigningBegun: 1, DkimSigningStopped: 1, DkimKeysRevoked: 1 },
+
+  decide(command, all) {
+    const { at } = command;
+    if (command.type === 'StopDkimSigning') {
+      return all.some(({ status }) => status === 'signing')
+        ? accept({ type: 'DkimSigningStopped', at })
+        : accept();
+    }
+    const { name } = command;
+    const known = all.find((item) => item.name === name);
+    if (command.type === 'MakeDkimKeys') {
+      const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
+        algorithm,
+        selector,
+        keyId,
+        publicKey,
+      }));
+      if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
+        return refuse('malformed');
+      // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
+      const used = new Set(all.flatMap((item) => item.keys.map(({ selector }) => selector)));
+      if (known || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
+      if (all.some(({ status }) => status === 'new')) return refuse('others-wait');
+      return accept({ type: 'DkimKeysMade', name, keys, at });
+    }
+    if (!known) return refuse('unknown');
+    if (command.type === 'RevokeDkimKeys') {
+      return known.status === 'revoked' ? accept() : accept({ type: 'DkimKeysRevoked', name, at });
+    }
+    if (known.status === 'revoked') return refuse('revoked');
+    return known.status === 'signing' ? accept() : accept({ type: 'DkimSigningBegun', name, at });
+  },
+
+  evolve(all, event) {
+    const { at } = event;
+    const former = (item: DkimKeys): DkimKeys =>
+      item.status === 'signing' ? { ...item, status: 'former', since: at } : item;
+    switch (event.type) {
+      case 'DkimKeysMade':
+        return [...all, { name: event.name, keys: event.keys, status: 'new', since: at }];
+      case 'DkimSigningBegun':
+        return all.map((item) =>
+          item.name === event.name ? { ...item, status: 'signing', since: at } : former(item),
+        );
+      case 'DkimSigningStopped':
+        return all.map(former);
+      case 'DkimKeysRevoked':
+        return all.map((item) =>
+          item.name === event.name ? { ...item, status: 'revoked', since: at } : item,
+        );
+    }
+  },
 };
-
-function decide(command: DkimCommand, all: DomainDkim): Decision<DkimEvent, DkimRefusal> {
-  const { at } = command;
-  if (command.type === 'StopDkimSigning') {
-    return all.some(({ status }) => status === 'signing')
-      ? accept({ type: 'DkimSigningStopped', at })
-      : accept();
-  }
-  const { name } = command;
-  const known = all.find((item) => item.name === name);
-  if (command.type === 'MakeDkimKeys') {
-    const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
-      algorithm,
-      selector,
-      keyId,
-      publicKey,
-    }));
-    if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
-      return refuse('malformed');
-    // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
-    const used = new Set(all.flatMap((item) => item.keys.map(({ selector }) => selector)));
-    if (known || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
-    if (all.some(({ status }) => status === 'new')) return refuse('others-wait');
-    return accept({ type: 'DkimKeysMade', name, keys, at });
-  }
-  if (!known) return refuse('unknown');
-  if (command.type === 'RevokeDkimKeys') {
-    return known.status === 'revoked' ? accept() : accept({ type: 'DkimKeysRevoked', name, at });
-  }
-  if (known.status === 'revoked') return refuse('revoked');
-  return known.status === 'signing' ? accept() : accept({ type: 'DkimSigningBegun', name, at });
-}
-
-function evolve(all: DomainDkim, event: DkimEvent): DomainDkim {
-  const { at } = event;
-  const former = (item: DkimKeys): DkimKeys =>
-    item.status === 'signing' ? { ...item, status: 'former', since: at } : item;
-  switch (event.type) {
-    case 'DkimKeysMade':
-      return [...all, { name: event.name, keys: event.keys, status: 'new', since: at }];
-    case 'DkimSigningBegun':
-      return all.map((item) =>
-        item.name === event.name ? { ...item, status: 'signing', since: at } : former(item),
-      );
-    case 'DkimSigningStopped':
-      return all.map(former);
-    case 'DkimKeysRevoked':
-      return all.map((item) => (item.name === event.name ? { ...item, status: 'revoked', since: at } : item));
-  }
-}

@@ -4,7 +4,7 @@
  *
  * Stream `policy/mail-checks`. Disabled by default, because the checks cost DNS lookups for every message.
  */
-import { accept, type Decider, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const MAIL_CHECKS_STREAM = 'policy/mail-checks';
 
@@ -17,15 +17,9 @@ export interface MailChecks {
   readonly sealer: string | null;
 }
 
-export interface ChooseMailChecks extends MailChecks {
-  readonly type: 'ChooseMailChecks';
-  readonly at: Instant;
-}
+export type ChooseMailChecks = Timed<{ type: 'ChooseMailChecks' } & MailChecks>;
 
-export interface MailChecksChosen extends MailChecks {
-  readonly type: 'MailChecksChosen';
-  readonly at: Instant;
-}
+export type MailChecksChosen = Timed<{ type: 'MailChecksChosen' } & MailChecks>;
 
 export const NO_CHECKS: MailChecks = { listeners: [], seals: true, sealer: null };
 

@@ -4,7 +4,7 @@
  * Stream `notice-template/<domain>`, or `notice-template/*` for domains without their own template.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders, placeholdersIn, prose } from '#domain/kernel/text/custom-texts.ts';
 
@@ -99,42 +99,38 @@ export function applyCustomText(
   };
 }
 
-interface DomainTemplate {
-  readonly domain: string;
-  readonly template: NoticeTemplate;
-}
-
-export type NoticeTemplateCommand =
-  | ({ readonly type: 'SetNoticeTemplate'; readonly at: Instant } & DomainTemplate)
-  | { readonly type: 'RemoveNoticeTemplate'; readonly at: Instant };
-export type NoticeTemplateEvent =
-  | ({ readonly type: 'NoticeTemplateSet'; readonly at: Instant } & DomainTemplate)
-  | { readonly type: 'NoticeTemplateRemoved'; readonly at: Instant };
-type NoticeTemplateRefusal = 'malformed' | 'unknown';
+export type NoticeTemplateCommand = Timed<
+  { type: 'SetNoticeTemplate'; domain: string; template: NoticeTemplate } | { type: 'RemoveNoticeTemplate' }
+>;
+export type NoticeTemplateEvent = Timed<
+  { type: 'NoticeTemplateSet'; domain: string; template: NoticeTemplate } | { type: 'NoticeTemplateRemoved' }
+>;
 
 /** State: the template, null when there is none. */
 export const noticeTemplateDecider: Decider<
   NoticeTemplateCommand,
   NoticeTemplateEvent,
   NoticeTemplate | null,
-  NoticeTemplateRefusal
+  'malformed' | 'unknown'
 > = {
   zero: null,
-  decide,
+  schemas: { NoticeTemplateSet: 1, NoticeTemplateRemoved: 1 },
+
+  decide(command, before) {
+    if (command.type === 'RemoveNoticeTemplate') {
+      return before === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
+    }
+    const parsed = noticeTemplateSchema.safeParse(command.template);
+    if (!parsed.success || noticeProblems(parsed.data).length > 0) return refuse('malformed');
+    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+    return accept({
+      type: 'NoticeTemplateSet',
+      domain: command.domain,
+      template: parsed.data,
+      at: command.at,
+    });
+  },
+
   evolve: (_before, event) =>
     event.type === 'NoticeTemplateSet' ? noticeTemplateSchema.parse(event.template) : null,
-  schemas: { NoticeTemplateSet: 1, NoticeTemplateRemoved: 1 },
 };
-
-function decide(
-  command: NoticeTemplateCommand,
-  before: NoticeTemplate | null,
-): Decision<NoticeTemplateEvent, NoticeTemplateRefusal> {
-  if (command.type === 'RemoveNoticeTemplate') {
-    return before === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
-  }
-  const parsed = noticeTemplateSchema.safeParse(command.template);
-  if (!parsed.success || noticeProblems(parsed.data).length > 0) return refuse('malformed');
-  if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
-  return accept({ type: 'NoticeTemplateSet', domain: command.domain, template: parsed.data, at: command.at });
-}

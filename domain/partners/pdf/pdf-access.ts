@@ -8,7 +8,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const pdfAccessStream = (sender: string, recipient: string): string =>
   `pdf-access/${addressKey(sender)}/${addressKey(recipient)}`;
@@ -17,17 +17,13 @@ const FREE_FAILURES = 3; // Passwords passed on by phone get mistyped.
 const FIRST_WAIT_MS = 5_000;
 const WAIT_MS_MAX = 86_400_000; // Allows about 20 guesses on the first day, then one a day.
 
-export type PdfAccessCommand =
-  | { readonly type: 'AttemptPdfLogin'; readonly at: Instant }
-  | { readonly type: 'CompletePdfLogin'; readonly at: Instant }
-  | { readonly type: 'UnlockPdfAccount'; readonly at: Instant };
+export type PdfAccessCommand = Timed<
+  { type: 'AttemptPdfLogin' } | { type: 'CompletePdfLogin' } | { type: 'UnlockPdfAccount' }
+>;
 
-export type PdfAccessEvent =
-  | { readonly type: 'PdfLoginAttempted'; readonly at: Instant }
-  | { readonly type: 'PdfLoginSucceeded'; readonly at: Instant }
-  | { readonly type: 'PdfAccountUnlocked'; readonly at: Instant };
-
-export type PdfAccessRefusal = 'locked';
+export type PdfAccessEvent = Timed<
+  { type: 'PdfLoginAttempted' } | { type: 'PdfLoginSucceeded' } | { type: 'PdfAccountUnlocked' }
+>;
 
 export interface PdfAccess {
   /** Attempts since the last success. */
@@ -39,37 +35,35 @@ export interface PdfAccess {
   readonly unlockedAt?: Instant;
 }
 
-export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAccess, PdfAccessRefusal> = {
+export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAccess, 'locked'> = {
   zero: { failures: 0, lockedUntil: 0, lastLogin: null },
-  decide,
-  evolve,
   schemas: { PdfLoginAttempted: 1, PdfLoginSucceeded: 1, PdfAccountUnlocked: 1 },
-};
 
-function decide(command: PdfAccessCommand, access: PdfAccess): Decision<PdfAccessEvent, PdfAccessRefusal> {
-  const { at } = command;
-  switch (command.type) {
-    case 'AttemptPdfLogin':
-      return at < access.lockedUntil ? refuse('locked') : accept({ type: 'PdfLoginAttempted', at });
-    case 'CompletePdfLogin':
-      return access.failures === 0 ? accept() : accept({ type: 'PdfLoginSucceeded', at });
-    case 'UnlockPdfAccount':
-      return accept({ type: 'PdfAccountUnlocked', at }); // Even without failures: the address may be locked.
-  }
-}
-
-function evolve(access: PdfAccess, event: PdfAccessEvent): PdfAccess {
-  switch (event.type) {
-    case 'PdfLoginAttempted': {
-      const failures = access.failures + 1;
-      return { ...access, failures, lockedUntil: event.at + waitAfter(failures) };
+  decide(command, access) {
+    const { at } = command;
+    switch (command.type) {
+      case 'AttemptPdfLogin':
+        return at < access.lockedUntil ? refuse('locked') : accept({ type: 'PdfLoginAttempted', at });
+      case 'CompletePdfLogin':
+        return access.failures === 0 ? accept() : accept({ type: 'PdfLoginSucceeded', at });
+      case 'UnlockPdfAccount':
+        return accept({ type: 'PdfAccountUnlocked', at }); // Even without failures: the address may be locked.
     }
-    case 'PdfLoginSucceeded':
-      return { ...access, failures: 0, lockedUntil: 0, lastLogin: event.at };
-    case 'PdfAccountUnlocked':
-      return { ...access, failures: 0, lockedUntil: 0, unlockedAt: event.at };
-  }
-}
+  },
+
+  evolve(access, event) {
+    switch (event.type) {
+      case 'PdfLoginAttempted': {
+        const failures = access.failures + 1;
+        return { ...access, failures, lockedUntil: event.at + waitAfter(failures) };
+      }
+      case 'PdfLoginSucceeded':
+        return { ...access, failures: 0, lockedUntil: 0, lastLogin: event.at };
+      case 'PdfAccountUnlocked':
+        return { ...access, failures: 0, lockedUntil: 0, unlockedAt: event.at };
+    }
+  },
+};
 
 /** The delay in milliseconds after this many consecutive failures. */
 function waitAfter(failures: number): number {

@@ -5,7 +5,7 @@
  * Stream `pdf-address/<digest>`, so the address itself is not in the event log. Only failures are recorded, and none
  * during a lockout, so an attacker cannot fill the event log.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 /** `digest` is that of the address or its network. */
 export const pdfAddressStream = (digest: string): string => `pdf-address/${digest}`;
@@ -15,13 +15,9 @@ const FIRST_WAIT_MS = 5_000;
 const WAIT_MS_MAX = 30 * 60_000; // Longer would lock out a whole company.
 const FORGET_MS = 86_400_000;
 
-export type PdfAddressCommand =
-  | { readonly type: 'FailPdfAddress'; readonly at: Instant }
-  | { readonly type: 'ClearPdfAddress'; readonly at: Instant };
+export type PdfAddressCommand = Timed<{ type: 'FailPdfAddress' } | { type: 'ClearPdfAddress' }>;
 
-export type PdfAddressEvent =
-  | { readonly type: 'PdfAddressFailed'; readonly at: Instant }
-  | { readonly type: 'PdfAddressCleared'; readonly at: Instant };
+export type PdfAddressEvent = Timed<{ type: 'PdfAddressFailed' } | { type: 'PdfAddressCleared' }>;
 
 export interface PdfAddress {
   readonly failures: number;
@@ -32,26 +28,24 @@ export interface PdfAddress {
 
 export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, PdfAddress, 'locked'> = {
   zero: { failures: 0, last: 0, lockedUntil: 0 },
-  decide,
-  evolve,
   schemas: { PdfAddressFailed: 1, PdfAddressCleared: 1 },
+
+  decide(command, address) {
+    const { at } = command;
+    switch (command.type) {
+      case 'FailPdfAddress':
+        return at < address.lockedUntil ? refuse('locked') : accept({ type: 'PdfAddressFailed', at });
+      case 'ClearPdfAddress':
+        return address.failures === 0 ? accept() : accept({ type: 'PdfAddressCleared', at });
+    }
+  },
+
+  evolve(address, event) {
+    if (event.type === 'PdfAddressCleared') return { ...pdfAddressDecider.zero, last: event.at };
+    const before = event.at - address.last < FORGET_MS ? address.failures : 0;
+    const failures = before + 1;
+    const beyond = failures - FREE_FAILURES;
+    const wait = beyond < 0 ? 0 : Math.min(FIRST_WAIT_MS * 2 ** beyond, WAIT_MS_MAX);
+    return { failures, last: event.at, lockedUntil: event.at + wait };
+  },
 };
-
-function decide(command: PdfAddressCommand, address: PdfAddress): Decision<PdfAddressEvent, 'locked'> {
-  const { at } = command;
-  switch (command.type) {
-    case 'FailPdfAddress':
-      return at < address.lockedUntil ? refuse('locked') : accept({ type: 'PdfAddressFailed', at });
-    case 'ClearPdfAddress':
-      return address.failures === 0 ? accept() : accept({ type: 'PdfAddressCleared', at });
-  }
-}
-
-function evolve(address: PdfAddress, event: PdfAddressEvent): PdfAddress {
-  if (event.type === 'PdfAddressCleared') return { ...pdfAddressDecider.zero, last: event.at };
-  const before = event.at - address.last < FORGET_MS ? address.failures : 0;
-  const failures = before + 1;
-  const beyond = failures - FREE_FAILURES;
-  const wait = beyond < 0 ? 0 : Math.min(FIRST_WAIT_MS * 2 ** beyond, WAIT_MS_MAX);
-  return { failures, last: event.at, lockedUntil: event.at + wait };
-}

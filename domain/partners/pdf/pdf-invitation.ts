@@ -6,7 +6,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const pdfInvitationStream = (sender: string, recipient: string): string =>
   `pdf-invitation/${addressKey(sender)}/${addressKey(recipient)}`;
@@ -20,19 +20,19 @@ interface InvitationFacts {
   readonly expiresAt: Instant;
 }
 
-export type PdfInvitationCommand =
-  | ({ readonly type: 'InvitePdfPartner'; readonly at: Instant } & InvitationFacts)
-  | { readonly type: 'RemindPdfPartner'; readonly number: number; readonly at: Instant }
-  | { readonly type: 'AcceptPdfInvitation'; readonly at: Instant }
-  | { readonly type: 'ExpirePdfInvitation'; readonly at: Instant };
+export type PdfInvitationCommand = Timed<
+  | ({ type: 'InvitePdfPartner' } & InvitationFacts)
+  | { type: 'RemindPdfPartner'; number: number }
+  | { type: 'AcceptPdfInvitation' }
+  | { type: 'ExpirePdfInvitation' }
+>;
 
-export type PdfInvitationEvent =
-  | ({ readonly type: 'PdfPartnerInvited'; readonly at: Instant } & InvitationFacts)
-  | { readonly type: 'PdfPartnerReminded'; readonly number: number; readonly at: Instant }
-  | { readonly type: 'PdfInvitationAccepted'; readonly at: Instant }
-  | { readonly type: 'PdfInvitationExpired'; readonly at: Instant };
-
-export type PdfInvitationRefusal = 'unknown' | 'expired' | 'not-yet';
+export type PdfInvitationEvent = Timed<
+  | ({ type: 'PdfPartnerInvited' } & InvitationFacts)
+  | { type: 'PdfPartnerReminded'; number: number }
+  | { type: 'PdfInvitationAccepted' }
+  | { type: 'PdfInvitationExpired' }
+>;
 
 export type PdfInvitation =
   | { readonly status: 'absent' }
@@ -48,57 +48,52 @@ export const pdfInvitationDecider: Decider<
   PdfInvitationCommand,
   PdfInvitationEvent,
   PdfInvitation,
-  PdfInvitationRefusal
+  'unknown' | 'expired' | 'not-yet'
 > = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     PdfPartnerInvited: 1,
     PdfPartnerReminded: 1,
     PdfInvitationAccepted: 1,
     PdfInvitationExpired: 1,
   },
+
+  decide(command, invitation) {
+    const { at } = command;
+    if (command.type === 'InvitePdfPartner') {
+      if (invitation.status === 'open') return accept();
+      const { sender, recipient, spoolId, invitedBy, expiresAt } = command;
+      return accept({ type: 'PdfPartnerInvited', sender, recipient, spoolId, invitedBy, expiresAt, at });
+    }
+    if (invitation.status === 'absent') return refuse('unknown');
+    switch (command.type) {
+      case 'RemindPdfPartner':
+        // The number deduplicates concurrent reminders from two gateways.
+        if (invitation.status !== 'open' || command.number !== invitation.reminders + 1) return accept();
+        return accept({ type: 'PdfPartnerReminded', number: command.number, at });
+      case 'AcceptPdfInvitation':
+        if (invitation.status === 'expired') return refuse('expired');
+        return invitation.status === 'accepted' ? accept() : accept({ type: 'PdfInvitationAccepted', at });
+      case 'ExpirePdfInvitation':
+        if (invitation.status !== 'open') return accept();
+        return at < invitation.expiresAt ? refuse('not-yet') : accept({ type: 'PdfInvitationExpired', at });
+    }
+  },
+
+  evolve(invitation, event) {
+    if (event.type === 'PdfPartnerInvited') {
+      const { sender, recipient, spoolId, invitedBy, expiresAt, at } = event;
+      const begin = { status: 'open', reminders: 0, endedAt: null } as const;
+      return { ...begin, sender, recipient, spoolId, invitedBy, since: at, expiresAt };
+    }
+    if (invitation.status === 'absent') return invitation;
+    switch (event.type) {
+      case 'PdfPartnerReminded':
+        return { ...invitation, reminders: event.number };
+      case 'PdfInvitationAccepted':
+        return { ...invitation, status: 'accepted', endedAt: event.at };
+      case 'PdfInvitationExpired':
+        return { ...invitation, status: 'expired', endedAt: event.at };
+    }
+  },
 };
-
-function decide(
-  command: PdfInvitationCommand,
-  invitation: PdfInvitation,
-): Decision<PdfInvitationEvent, PdfInvitationRefusal> {
-  const { at } = command;
-  if (command.type === 'InvitePdfPartner') {
-    if (invitation.status === 'open') return accept();
-    const { sender, recipient, spoolId, invitedBy, expiresAt } = command;
-    return accept({ type: 'PdfPartnerInvited', sender, recipient, spoolId, invitedBy, expiresAt, at });
-  }
-  if (invitation.status === 'absent') return refuse('unknown');
-  switch (command.type) {
-    case 'RemindPdfPartner':
-      // The number deduplicates concurrent reminders from two gateways.
-      if (invitation.status !== 'open' || command.number !== invitation.reminders + 1) return accept();
-      return accept({ type: 'PdfPartnerReminded', number: command.number, at });
-    case 'AcceptPdfInvitation':
-      if (invitation.status === 'expired') return refuse('expired');
-      return invitation.status === 'accepted' ? accept() : accept({ type: 'PdfInvitationAccepted', at });
-    case 'ExpirePdfInvitation':
-      if (invitation.status !== 'open') return accept();
-      return at < invitation.expiresAt ? refuse('not-yet') : accept({ type: 'PdfInvitationExpired', at });
-  }
-}
-
-function evolve(invitation: PdfInvitation, event: PdfInvitationEvent): PdfInvitation {
-  if (event.type === 'PdfPartnerInvited') {
-    const { sender, recipient, spoolId, invitedBy, expiresAt, at } = event;
-    const begin = { status: 'open', reminders: 0, endedAt: null } as const;
-    return { ...begin, sender, recipient, spoolId, invitedBy, since: at, expiresAt };
-  }
-  if (invitation.status === 'absent') return invitation;
-  switch (event.type) {
-    case 'PdfPartnerReminded':
-      return { ...invitation, reminders: event.number };
-    case 'PdfInvitationAccepted':
-      return { ...invitation, status: 'accepted', endedAt: event.at };
-    case 'PdfInvitationExpired':
-      return { ...invitation, status: 'expired', endedAt: event.at };
-  }
-}

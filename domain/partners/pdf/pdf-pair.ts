@@ -8,7 +8,14 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -39,32 +46,34 @@ export interface PdfPasswordFacts {
   readonly spoolId: string;
 }
 
-export type PdfPairCommand =
+export type PdfPairCommand = Timed<
   /** Issued for each PDF; does nothing if there is a current password. */
-  | ({ readonly type: 'MakePdfPassword'; readonly at: Instant } & PdfPasswordFacts)
+  | ({ type: 'MakePdfPassword' } & PdfPasswordFacts)
   /** Issued by a user; replaces the current password. */
-  | ({ readonly type: 'SetPdfPassword'; readonly at: Instant } & PdfPasswordFacts)
-  | { readonly type: 'VoidPdfPassword'; readonly by: PdfVoidedBy; readonly at: Instant }
-  | { readonly type: 'ShowPdfPassword'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'RecordPdfHandOver'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'AskPdfNotice'; readonly at: Instant }
+  | ({ type: 'SetPdfPassword' } & PdfPasswordFacts)
+  | { type: 'VoidPdfPassword'; by: PdfVoidedBy }
+  | { type: 'ShowPdfPassword'; password: number }
+  | { type: 'RecordPdfHandOver'; password: number }
+  | { type: 'AskPdfNotice' }
   /** Erases all passwords along with the partner's data. The next PDF gets a new one. */
-  | { readonly type: 'ErasePdfPasswords'; readonly at: Instant }
-  | { readonly type: 'RecordPdfNotice'; readonly asked: number; readonly at: Instant }
-  | { readonly type: 'SetPdfLanguage'; readonly language: Language; readonly at: Instant };
+  | { type: 'ErasePdfPasswords' }
+  | { type: 'RecordPdfNotice'; asked: number }
+  | { type: 'SetPdfLanguage'; language: Language }
+>;
 
 type PdfVoidedBy = 'sender' | 'operator' | 'partner';
 
-export type PdfPairEvent =
-  | ({ readonly type: typeof PDF_PASSWORD_EVENT; readonly at: Instant } & PdfPasswordFacts)
-  | { readonly type: 'PdfPasswordVoided'; readonly by: PdfVoidedBy; readonly at: Instant }
+export type PdfPairEvent = Timed<
+  | ({ type: typeof PDF_PASSWORD_EVENT } & PdfPasswordFacts)
+  | { type: 'PdfPasswordVoided'; by: PdfVoidedBy }
   /** An operator viewed the password. The event's envelope records who and why. */
-  | { readonly type: 'PdfPasswordShown'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'PdfPasswordHandedOver'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'PdfNoticeAsked'; readonly at: Instant }
-  | { readonly type: 'PdfPasswordsErased'; readonly at: Instant }
-  | { readonly type: 'PdfNoticeSent'; readonly asked: number; readonly at: Instant }
-  | { readonly type: 'PdfLanguageSet'; readonly language: Language; readonly at: Instant };
+  | { type: 'PdfPasswordShown'; password: number }
+  | { type: 'PdfPasswordHandedOver'; password: number }
+  | { type: 'PdfNoticeAsked' }
+  | { type: 'PdfPasswordsErased' }
+  | { type: 'PdfNoticeSent'; asked: number }
+  | { type: 'PdfLanguageSet'; language: Language }
+>;
 
 export type PdfPairRefusal = 'unknown' | 'no-password' | 'malformed-address' | 'another-pair' | 'expired';
 
@@ -94,10 +103,15 @@ export interface PdfPair {
   readonly version: number;
 }
 
+/** The password for a PDF created at `at`, or null if a new one is needed. */
+export function currentPassword(pair: PdfPair, at: Instant): PdfPassword | null {
+  const last = pair.passwords.at(-1);
+  if (!last || last.until !== null) return null;
+  return last.expiresAt !== null && at >= last.expiresAt ? null : last;
+}
+
 export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfPairRefusal> = {
   zero: { sender: '', recipient: '', language: null, passwords: [], noticeAsked: null, version: 0 },
-  decide,
-  evolve,
   schemas: {
     PdfPasswordSet: 1,
     PdfPasswordVoided: 1,
@@ -108,51 +122,88 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
     PdfLanguageSet: 1,
     PdfPasswordsErased: 1,
   },
-};
 
-/** The password for a PDF created at `at`, or null if a new one is needed. */
-export function currentPassword(pair: PdfPair, at: Instant): PdfPassword | null {
-  const last = pair.passwords.at(-1);
-  if (!last || last.until !== null) return null;
-  return last.expiresAt !== null && at >= last.expiresAt ? null : last;
-}
-
-function decide(command: PdfPairCommand, pair: PdfPair): Decision<PdfPairEvent, PdfPairRefusal> {
-  if (command.type === 'MakePdfPassword' || command.type === 'SetPdfPassword')
-    return decideSet(command, pair);
-  if (pair.version === 0) return refuse('unknown');
-  const { at } = command;
-  switch (command.type) {
-    case 'ErasePdfPasswords':
-      return pair.passwords.length === 0 ? accept() : accept({ type: 'PdfPasswordsErased', at });
-    case 'VoidPdfPassword':
-      if (pair.passwords.at(-1)?.until !== null) return accept();
-      return accept({ type: 'PdfPasswordVoided', by: command.by, at });
-    case 'ShowPdfPassword':
-      if (!hasPassword(pair, command.password)) return refuse('no-password');
-      return accept({ type: 'PdfPasswordShown', password: command.password, at });
-    case 'RecordPdfHandOver': {
-      const password = pair.passwords.find((p) => p.version === command.password);
-      if (!password) return refuse('no-password');
-      return password.handedOver
-        ? accept()
-        : accept({ type: 'PdfPasswordHandedOver', password: command.password, at });
+  decide(command, pair) {
+    if (command.type === 'MakePdfPassword' || command.type === 'SetPdfPassword')
+      return decideSet(command, pair);
+    if (pair.version === 0) return refuse('unknown');
+    const { at } = command;
+    switch (command.type) {
+      case 'ErasePdfPasswords':
+        return pair.passwords.length === 0 ? accept() : accept({ type: 'PdfPasswordsErased', at });
+      case 'VoidPdfPassword':
+        if (pair.passwords.at(-1)?.until !== null) return accept();
+        return accept({ type: 'PdfPasswordVoided', by: command.by, at });
+      case 'ShowPdfPassword':
+        if (!hasPassword(pair, command.password)) return refuse('no-password');
+        return accept({ type: 'PdfPasswordShown', password: command.password, at });
+      case 'RecordPdfHandOver': {
+        const password = pair.passwords.find((p) => p.version === command.password);
+        if (!password) return refuse('no-password');
+        return password.handedOver
+          ? accept()
+          : accept({ type: 'PdfPasswordHandedOver', password: command.password, at });
+      }
+      case 'AskPdfNotice':
+        if (!currentPassword(pair, at)) return refuse('no-password');
+        // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
+        if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
+          return refuse('another-pair');
+        return pair.noticeAsked === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
+      case 'RecordPdfNotice':
+        return pair.noticeAsked === command.asked
+          ? accept({ type: 'PdfNoticeSent', asked: command.asked, at })
+          : accept();
+      case 'SetPdfLanguage':
+        if (pair.language === command.language) return accept();
+        return accept({ type: 'PdfLanguageSet', language: command.language, at });
     }
-    case 'AskPdfNotice':
-      if (!currentPassword(pair, at)) return refuse('no-password');
-      // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
-      if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
-        return refuse('another-pair');
-      return pair.noticeAsked === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
-    case 'RecordPdfNotice':
-      return pair.noticeAsked === command.asked
-        ? accept({ type: 'PdfNoticeSent', asked: command.asked, at })
-        : accept();
-    case 'SetPdfLanguage':
-      if (pair.language === command.language) return accept();
-      return accept({ type: 'PdfLanguageSet', language: command.language, at });
-  }
-}
+  },
+
+  evolve(before, event) {
+    const pair = { ...before, version: before.version + 1 };
+    switch (event.type) {
+      case 'PdfPasswordSet': {
+        const { sender, recipient, origin, expiresAt, spoolId, at } = event;
+        const password = {
+          version: pair.version,
+          origin,
+          since: at,
+          expiresAt,
+          spoolId,
+          until: null,
+          handedOver: false,
+        };
+        return {
+          ...pair,
+          sender,
+          recipient,
+          passwords: [...ended(pair.passwords, at), password],
+          noticeAsked: null,
+        };
+      }
+      case 'PdfPasswordsErased':
+        return { ...pair, passwords: [], language: null, noticeAsked: null };
+      case 'PdfPasswordVoided':
+        return { ...pair, passwords: ended(pair.passwords, event.at), noticeAsked: null };
+      case 'PdfPasswordHandedOver':
+        return {
+          ...pair,
+          passwords: pair.passwords.map((p) =>
+            p.version === event.password ? { ...p, handedOver: true } : p,
+          ),
+        };
+      case 'PdfPasswordShown':
+        return pair;
+      case 'PdfNoticeAsked':
+        return { ...pair, noticeAsked: pair.version };
+      case 'PdfNoticeSent':
+        return { ...pair, noticeAsked: null };
+      case 'PdfLanguageSet':
+        return { ...pair, language: event.language };
+    }
+  },
+};
 
 const hasPassword = (pair: PdfPair, version: number): boolean =>
   pair.passwords.some((password) => password.version === version);
@@ -169,48 +220,6 @@ function decideSet(
   if (expiresAt !== null && expiresAt <= at) return refuse('expired');
   if (command.type === 'MakePdfPassword' && currentPassword(pair, at)) return accept();
   return accept({ type: PDF_PASSWORD_EVENT, sender, recipient, origin, secret, expiresAt, spoolId, at });
-}
-
-function evolve(before: PdfPair, event: PdfPairEvent): PdfPair {
-  const pair = { ...before, version: before.version + 1 };
-  switch (event.type) {
-    case 'PdfPasswordSet': {
-      const { sender, recipient, origin, expiresAt, spoolId, at } = event;
-      const password = {
-        version: pair.version,
-        origin,
-        since: at,
-        expiresAt,
-        spoolId,
-        until: null,
-        handedOver: false,
-      };
-      return {
-        ...pair,
-        sender,
-        recipient,
-        passwords: [...ended(pair.passwords, at), password],
-        noticeAsked: null,
-      };
-    }
-    case 'PdfPasswordsErased':
-      return { ...pair, passwords: [], language: null, noticeAsked: null };
-    case 'PdfPasswordVoided':
-      return { ...pair, passwords: ended(pair.passwords, event.at), noticeAsked: null };
-    case 'PdfPasswordHandedOver':
-      return {
-        ...pair,
-        passwords: pair.passwords.map((p) => (p.version === event.password ? { ...p, handedOver: true } : p)),
-      };
-    case 'PdfPasswordShown':
-      return pair;
-    case 'PdfNoticeAsked':
-      return { ...pair, noticeAsked: pair.version };
-    case 'PdfNoticeSent':
-      return { ...pair, noticeAsked: null };
-    case 'PdfLanguageSet':
-      return { ...pair, language: event.language };
-  }
 }
 
 function ended(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {

@@ -4,7 +4,7 @@
  * Stream `pdf/policy`, always replaced as a whole. DEFAULT_PDF_POLICY applies until it is set.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import {
   generatedLength,
   PASSWORD_BITS_MAX,
@@ -78,18 +78,13 @@ export const registersForPdf = ({ selfRegistration, portalUrl }: PdfPolicy): boo
 
 export const DEFAULT_PDF_POLICY: PdfPolicy = pdfPolicySchema.parse({});
 
-export type PdfPolicyCommand = {
-  readonly type: 'SetPdfPolicy';
-  readonly policy: PdfPolicy;
+export type PdfPolicyCommand = Timed<{
+  type: 'SetPdfPolicy';
+  policy: PdfPolicy;
   /** Partners can choose a password in webmail, so no portal is needed. */
-  readonly hasWebmail?: boolean;
-  readonly at: Instant;
-};
-export type PdfPolicyEvent = {
-  readonly type: 'PdfPolicySet';
-  readonly policy: PdfPolicy;
-  readonly at: Instant;
-};
+  hasWebmail?: boolean;
+}>;
+export type PdfPolicyEvent = Timed<{ type: 'PdfPolicySet'; policy: PdfPolicy }>;
 export type PdfPolicyRefusal =
   | 'malformed'
   | 'registration-needs-portal'
@@ -102,25 +97,26 @@ const READ_ONLINE = 3;
 
 export const pdfPolicyDecider: Decider<PdfPolicyCommand, PdfPolicyEvent, PdfPolicy, PdfPolicyRefusal> = {
   zero: DEFAULT_PDF_POLICY,
-  decide,
-  // Parsing fills in defaults for fields that were added after the event was written.
-  evolve: (_before, event) => pdfPolicySchema.parse(event.policy),
   schemas: { PdfPolicySet: READ_ONLINE },
   // A policy without `readOnline` can still be set during a rolling upgrade.
   schemaOf: ({ policy }) => (policy.readOnline === undefined ? DIGITS : READ_ONLINE),
-};
 
-function decide(command: PdfPolicyCommand, before: PdfPolicy): Decision<PdfPolicyEvent, PdfPolicyRefusal> {
-  const parsed = pdfPolicySchema.safeParse(command.policy);
-  if (!parsed.success) return refuse('malformed');
-  const { readOnline, ...others } = parsed.data;
-  const policy: PdfPolicy = readOnline ? parsed.data : others;
-  if (policy.selfRegistration && policy.portalUrl === null && !command.hasWebmail)
-    return refuse('registration-needs-portal');
-  if (policy.delivery === 'messenger' && policy.messengerUrl === null)
-    return refuse('messenger-needs-address');
-  const { form, bits, encryption } = policy;
-  if (generatedLength(form, bits) > passwordBytesMax(encryption)) return refuse('too-many-bits-for-aes-128');
-  if (JSON.stringify(policy) === JSON.stringify(before)) return accept();
-  return accept({ type: 'PdfPolicySet', policy, at: command.at });
-}
+  decide(command, before) {
+    const parsed = pdfPolicySchema.safeParse(command.policy);
+    if (!parsed.success) return refuse('malformed');
+    const { readOnline, ...others } = parsed.data;
+    const policy: PdfPolicy = readOnline ? parsed.data : others;
+    if (policy.selfRegistration && policy.portalUrl === null && !command.hasWebmail)
+      return refuse('registration-needs-portal');
+    if (policy.delivery === 'messenger' && policy.messengerUrl === null)
+      return refuse('messenger-needs-address');
+    const { form, bits, encryption } = policy;
+    if (generatedLength(form, bits) > passwordBytesMax(encryption))
+      return refuse('too-many-bits-for-aes-128');
+    if (JSON.stringify(policy) === JSON.stringify(before)) return accept();
+    return accept({ type: 'PdfPolicySet', policy, at: command.at });
+  },
+
+  // Parsing fills in defaults for fields that were added after the event was written.
+  evolve: (_before, event) => pdfPolicySchema.parse(event.policy),
+};

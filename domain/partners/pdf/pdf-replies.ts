@@ -6,7 +6,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const pdfRepliesStream = (sender: string, recipient: string): string =>
   `pdf-replies/${addressKey(sender)}/${addressKey(recipient)}`;
@@ -24,18 +24,18 @@ export type PdfReplyCommand = { readonly type: 'RecordPdfReply' } & PdfReply;
 export type PdfReplyEvent = { readonly type: 'PdfReplySent' } & PdfReply;
 
 /** State: all replies, oldest first. */
-export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly PdfReply[], never> = {
+export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly PdfReply[]> = {
   zero: [],
-  decide,
+  schemas: { PdfReplySent: 1 },
+
+  decide(command, before) {
+    const { submission, spoolId, attachments, sizeBytes, at } = command;
+    if (before.some((reply) => reply.submission === submission)) return accept();
+    return accept({ type: 'PdfReplySent', submission, spoolId, attachments, sizeBytes, at });
+  },
+
   evolve: (before, { submission, spoolId, attachments, sizeBytes, at }) => [
     ...before,
     { submission, spoolId, attachments, sizeBytes, at },
   ],
-  schemas: { PdfReplySent: 1 },
 };
-
-function decide(command: PdfReplyCommand, before: readonly PdfReply[]): Decision<PdfReplyEvent, never> {
-  const { submission, spoolId, attachments, sizeBytes, at } = command;
-  if (before.some((reply) => reply.submission === submission)) return accept();
-  return accept({ type: 'PdfReplySent', submission, spoolId, attachments, sizeBytes, at });
-}

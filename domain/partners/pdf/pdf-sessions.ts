@@ -6,35 +6,28 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const pdfSessionStream = (sender: string, recipient: string): string =>
   `pdf-session/${addressKey(sender)}/${addressKey(recipient)}`;
 
-export interface EndPdfSession {
-  readonly type: 'EndPdfSession';
+export type EndPdfSession = Timed<{
+  type: 'EndPdfSession';
   /** A digest that identifies the session. */
-  readonly session: string;
+  session: string;
   /** When it would have expired. */
-  readonly expiresAt: Instant;
-  readonly at: Instant;
-}
+  expiresAt: Instant;
+}>;
 
-export interface PdfSessionEnded {
-  readonly type: 'PdfSessionEnded';
-  readonly session: string;
-  readonly expiresAt: Instant;
-  readonly at: Instant;
-}
+export type PdfSessionEnded = Timed<{ type: 'PdfSessionEnded'; session: string; expiresAt: Instant }>;
 
 /** State: the ended sessions that have not yet expired. */
-export const pdfSessionsDecider: Decider<EndPdfSession, PdfSessionEnded, readonly PdfSessionEnded[], never> =
-  {
-    zero: [],
-    decide: ({ session, expiresAt, at }, ended) =>
-      ended.some((one) => one.session === session)
-        ? accept()
-        : accept({ type: 'PdfSessionEnded', session, expiresAt, at }),
-    evolve: (ended, event) => [...ended.filter(({ expiresAt }) => expiresAt > event.at), event],
-    schemas: { PdfSessionEnded: 1 },
-  };
+export const pdfSessionsDecider: Decider<EndPdfSession, PdfSessionEnded, readonly PdfSessionEnded[]> = {
+  zero: [],
+  decide: ({ session, expiresAt, at }, ended) =>
+    ended.some((one) => one.session === session)
+      ? accept()
+      : accept({ type: 'PdfSessionEnded', session, expiresAt, at }),
+  evolve: (ended, event) => [...ended.filter(({ expiresAt }) => expiresAt > event.at), event],
+  schemas: { PdfSessionEnded: 1 },
+};

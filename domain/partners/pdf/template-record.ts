@@ -5,7 +5,7 @@
  * Stream `pdf-template/<domain>`, or `pdf-template/*` for domains without their own template.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { prose } from '#domain/kernel/text/custom-texts.ts';
 
 /** Applies to domains without their own template. */
@@ -62,41 +62,32 @@ export type TemplateRecord = z.infer<typeof templateSchema>;
 
 export const EMPTY_TEMPLATE: TemplateRecord = templateSchema.parse({});
 
-interface DomainTemplate {
-  readonly domain: string;
-  readonly template: TemplateRecord;
-}
-
-export type TemplateCommand =
-  | ({ readonly type: 'SetPdfTemplate'; readonly at: Instant } & DomainTemplate)
-  | { readonly type: 'RemovePdfTemplate'; readonly at: Instant };
-export type TemplateEvent =
-  | ({ readonly type: 'PdfTemplateSet'; readonly at: Instant } & DomainTemplate)
-  | { readonly type: 'PdfTemplateRemoved'; readonly at: Instant };
-export type TemplateRefusal = 'malformed' | 'unknown';
+export type TemplateCommand = Timed<
+  { type: 'SetPdfTemplate'; domain: string; template: TemplateRecord } | { type: 'RemovePdfTemplate' }
+>;
+export type TemplateEvent = Timed<
+  { type: 'PdfTemplateSet'; domain: string; template: TemplateRecord } | { type: 'PdfTemplateRemoved' }
+>;
 
 /** State: the template, null when there is none. */
 export const templateDecider: Decider<
   TemplateCommand,
   TemplateEvent,
   TemplateRecord | null,
-  TemplateRefusal
+  'malformed' | 'unknown'
 > = {
   zero: null,
-  decide,
-  evolve: (_before, event) => (event.type === 'PdfTemplateSet' ? templateSchema.parse(event.template) : null),
   schemas: { PdfTemplateSet: 1, PdfTemplateRemoved: 1 },
-};
 
-function decide(
-  command: TemplateCommand,
-  before: TemplateRecord | null,
-): Decision<TemplateEvent, TemplateRefusal> {
-  if (command.type === 'RemovePdfTemplate') {
-    return before === null ? refuse('unknown') : accept({ type: 'PdfTemplateRemoved', at: command.at });
-  }
-  const parsed = templateSchema.safeParse(command.template);
-  if (!parsed.success) return refuse('malformed');
-  if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
-  return accept({ type: 'PdfTemplateSet', domain: command.domain, template: parsed.data, at: command.at });
-}
+  decide(command, before) {
+    if (command.type === 'RemovePdfTemplate') {
+      return before === null ? refuse('unknown') : accept({ type: 'PdfTemplateRemoved', at: command.at });
+    }
+    const parsed = templateSchema.safeParse(command.template);
+    if (!parsed.success) return refuse('malformed');
+    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+    return accept({ type: 'PdfTemplateSet', domain: command.domain, template: parsed.data, at: command.at });
+  },
+
+  evolve: (_before, event) => (event.type === 'PdfTemplateSet' ? templateSchema.parse(event.template) : null),
+};

@@ -27,8 +27,7 @@ export type MailboxNotifications = Readonly<
 export const mailboxNotificationsDecider: Decider<
   NotificationCommand,
   NotificationEvent,
-  MailboxNotifications,
-  never
+  MailboxNotifications
 > = {
   zero: {},
   decide({ what, item, node, everyMs, at }, notifications) {

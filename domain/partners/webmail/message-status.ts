@@ -5,7 +5,7 @@
  * Stream `webmail-letter/<item name>`. A recall succeeds once every webmail server has confirmed that it never showed the
  * message.
  */
-import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
 export const messageStatusStream = (item: string): string => `webmail-letter/${item}`;
 
@@ -24,26 +24,17 @@ interface RecallFacts {
   readonly by: 'operator' | 'sender';
 }
 
-interface RecallAnswer {
-  readonly server: string;
-  readonly found: RecallFinding;
-  readonly node: string;
-}
+export type MessageStatusCommand = Timed<
+  | ({ type: 'TakeLetterBack' } & RecallFacts)
+  | { type: 'AnswerForLetter'; server: string; found: RecallFinding; node: string }
+  | { type: 'TellOfLetter'; what: SenderNotification; node: string }
+>;
 
-interface NotificationFacts {
-  readonly what: SenderNotification;
-  readonly node: string;
-}
-
-export type MessageStatusCommand =
-  | ({ readonly type: 'TakeLetterBack'; readonly at: Instant } & RecallFacts)
-  | ({ readonly type: 'AnswerForLetter'; readonly at: Instant } & RecallAnswer)
-  | ({ readonly type: 'TellOfLetter'; readonly at: Instant } & NotificationFacts);
-
-export type MessageStatusEvent =
-  | ({ readonly type: 'WebmailLetterRecalled'; readonly at: Instant } & RecallFacts)
-  | ({ readonly type: 'WebmailRecallAnswered'; readonly at: Instant } & RecallAnswer)
-  | ({ readonly type: 'WebmailSenderTold'; readonly at: Instant } & NotificationFacts);
+export type MessageStatusEvent = Timed<
+  | ({ type: 'WebmailLetterRecalled' } & RecallFacts)
+  | { type: 'WebmailRecallAnswered'; server: string; found: RecallFinding; node: string }
+  | { type: 'WebmailSenderTold'; what: SenderNotification; node: string }
+>;
 
 export interface Recall extends RecallFacts {
   readonly found: Readonly<Record<string, RecallFinding>>;
@@ -59,57 +50,52 @@ export interface MessageStatus {
   readonly notifiedBy: Readonly<Partial<Record<SenderNotification, string>>>;
 }
 
-export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus, never> = {
+export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus> = {
   zero: { recall: null, notifiedBy: {} },
-  decide,
-  evolve,
   schemas: { WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 }, // legacy name
+
+  decide(command, { recall, notifiedBy }) {
+    const { at } = command;
+    switch (command.type) {
+      case 'TakeLetterBack': {
+        if (recall) return accept();
+        const { recipient, sender, servers, by } = command;
+        return accept({ type: 'WebmailLetterRecalled', recipient, sender, servers, by, at });
+      }
+      case 'AnswerForLetter': {
+        const { server, found, node } = command;
+        if (!recall || recall.end !== null || recall.found[server]) return accept();
+        return accept({ type: 'WebmailRecallAnswered', server, found, node, at });
+      }
+      case 'TellOfLetter': {
+        const { what, node } = command;
+        return notifiedBy[what] === undefined
+          ? accept({ type: 'WebmailSenderTold', what, node, at })
+          : accept();
+      }
+    }
+  },
+
+  evolve(before, event) {
+    switch (event.type) {
+      case 'WebmailLetterRecalled': {
+        const { recipient, sender, servers, by } = event;
+        return { ...before, recall: { recipient, sender, servers, by, found: {}, end: null, node: '' } };
+      }
+      case 'WebmailRecallAnswered': {
+        if (!before.recall) return before;
+        const { server, node } = event;
+        const found = { ...before.recall.found, [server]: event.found };
+        return {
+          ...before,
+          recall: { ...before.recall, found, end: endOf(before.recall.servers, found), node },
+        };
+      }
+      case 'WebmailSenderTold':
+        return { ...before, notifiedBy: { ...before.notifiedBy, [event.what]: event.node } };
+    }
+  },
 };
-
-function decide(
-  command: MessageStatusCommand,
-  { recall, notifiedBy }: MessageStatus,
-): Decision<MessageStatusEvent, never> {
-  const { at } = command;
-  switch (command.type) {
-    case 'TakeLetterBack': {
-      if (recall) return accept();
-      const { recipient, sender, servers, by } = command;
-      return accept({ type: 'WebmailLetterRecalled', recipient, sender, servers, by, at });
-    }
-    case 'AnswerForLetter': {
-      const { server, found, node } = command;
-      if (!recall || recall.end !== null || recall.found[server]) return accept();
-      return accept({ type: 'WebmailRecallAnswered', server, found, node, at });
-    }
-    case 'TellOfLetter': {
-      const { what, node } = command;
-      return notifiedBy[what] === undefined
-        ? accept({ type: 'WebmailSenderTold', what, node, at })
-        : accept();
-    }
-  }
-}
-
-function evolve(before: MessageStatus, event: MessageStatusEvent): MessageStatus {
-  switch (event.type) {
-    case 'WebmailLetterRecalled': {
-      const { recipient, sender, servers, by } = event;
-      return { ...before, recall: { recipient, sender, servers, by, found: {}, end: null, node: '' } };
-    }
-    case 'WebmailRecallAnswered': {
-      if (!before.recall) return before;
-      const { server, node } = event;
-      const found = { ...before.recall.found, [server]: event.found };
-      return {
-        ...before,
-        recall: { ...before.recall, found, end: endOf(before.recall.servers, found), node },
-      };
-    }
-    case 'WebmailSenderTold':
-      return { ...before, notifiedBy: { ...before.notifiedBy, [event.what]: event.node } };
-  }
-}
 
 /** A message that was read on any server counts as read. */
 function endOf(

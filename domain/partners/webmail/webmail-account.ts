@@ -8,7 +8,14 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PasswordLock } from './password-lock.ts';
@@ -46,44 +53,46 @@ interface ResetPassword extends NewPassword {
   readonly by: 'operator' | 'sender';
 }
 
-export type WebmailAccountCommand =
+export type WebmailAccountCommand = Timed<
   /** Does nothing if the account is already open. */
-  | ({ readonly type: 'OpenWebmailAccount'; readonly at: Instant } & OpenedAccount)
-  | ({ readonly type: 'ResetWebmailPassword'; readonly at: Instant } & ResetPassword)
+  | ({ type: 'OpenWebmailAccount' } & OpenedAccount)
+  | ({ type: 'ResetWebmailPassword' } & ResetPassword)
   /**
    * Reopens a closed account with its key, so its messages are readable again. The password is sealed for the version
    * after next.
    */
-  | ({ readonly type: 'ReopenWebmailAccount'; readonly at: Instant } & ResetPassword)
+  | ({ type: 'ReopenWebmailAccount' } & ResetPassword)
   /** `password` is the version of the gateway-issued password that the partner replaced. */
-  | { readonly type: 'NoteWebmailPassword'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'RecordWebmailHandOver'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'RemindWebmailPartner'; readonly number: number; readonly at: Instant }
-  | { readonly type: 'SetWebmailLanguage'; readonly language: Language; readonly at: Instant }
+  | { type: 'NoteWebmailPassword'; password: number }
+  | { type: 'RecordWebmailHandOver'; password: number }
+  | { type: 'RemindWebmailPartner'; number: number }
+  | { type: 'SetWebmailLanguage'; language: Language }
   /** Removes any second factor; the gateways do not know which one is set up. */
-  | { readonly type: 'RemoveWebmailSecondStep'; readonly at: Instant }
-  | { readonly type: 'CloseWebmailAccount'; readonly by: 'operator' | 'partner'; readonly at: Instant }
-  | { readonly type: 'ExpireWebmailInvitation'; readonly at: Instant }
+  | { type: 'RemoveWebmailSecondStep' }
+  | { type: 'CloseWebmailAccount'; by: 'operator' | 'partner' }
+  | { type: 'ExpireWebmailInvitation' }
   /** Nobody has the private key for `publicKey`. The servers discard everything sealed to any other key. */
-  | { readonly type: 'EraseWebmailAccount'; readonly publicKey: Base64Url; readonly at: Instant }
-  | { readonly type: 'RecordWebmailChangeTold'; readonly change: number; readonly at: Instant };
+  | { type: 'EraseWebmailAccount'; publicKey: Base64Url }
+  | { type: 'RecordWebmailChangeTold'; change: number }
+>;
 
-export type WebmailAccountEvent =
-  | ({ readonly type: typeof ACCOUNT_OPENED; readonly at: Instant } & OpenedAccount)
-  | ({ readonly type: typeof PASSWORD_RESET; readonly at: Instant } & ResetPassword)
+export type WebmailAccountEvent = Timed<
+  | ({ type: typeof ACCOUNT_OPENED } & OpenedAccount)
+  | ({ type: typeof PASSWORD_RESET } & ResetPassword)
   /** Always followed by a password reset. */
-  | { readonly type: 'WebmailAccountReopened'; readonly at: Instant }
+  | { type: 'WebmailAccountReopened' }
   /** The partner chose a password, which the gateways never see. */
-  | { readonly type: 'WebmailPasswordChosen'; readonly at: Instant }
+  | { type: 'WebmailPasswordChosen' }
   /** The messenger accepted the password. */
-  | { readonly type: 'WebmailPasswordHandedOver'; readonly password: number; readonly at: Instant }
-  | { readonly type: 'WebmailPartnerReminded'; readonly number: number; readonly at: Instant }
-  | { readonly type: 'WebmailLanguageSet'; readonly language: Language; readonly at: Instant }
-  | { readonly type: 'WebmailSecondStepRemoved'; readonly at: Instant }
-  | { readonly type: 'WebmailAccountClosed'; readonly by: ClosedBy; readonly at: Instant }
-  | { readonly type: 'WebmailAccountErased'; readonly publicKey: Base64Url; readonly at: Instant }
+  | { type: 'WebmailPasswordHandedOver'; password: number }
+  | { type: 'WebmailPartnerReminded'; number: number }
+  | { type: 'WebmailLanguageSet'; language: Language }
+  | { type: 'WebmailSecondStepRemoved' }
+  | { type: 'WebmailAccountClosed'; by: ClosedBy }
+  | { type: 'WebmailAccountErased'; publicKey: Base64Url }
   /** The webmail servers and the partner have been notified of the change. */
-  | { readonly type: 'WebmailChangeTold'; readonly change: number; readonly at: Instant };
+  | { type: 'WebmailChangeTold'; change: number }
+>;
 
 export type WebmailAccountRefusal = 'unknown' | 'malformed-address' | 'already-open' | 'not-yet';
 
@@ -151,8 +160,6 @@ export const webmailAccountDecider: Decider<
     language: null,
     version: 0,
   },
-  decide,
-  evolve,
   schemas: {
     WebmailAccountOpened: 1,
     WebmailPasswordReset: 1,
@@ -166,36 +173,95 @@ export const webmailAccountDecider: Decider<
     WebmailChangeTold: 1, // legacy name
     WebmailAccountErased: 1,
   },
-};
 
-function decide(
-  command: WebmailAccountCommand,
-  account: WebmailAccount,
-): Decision<WebmailAccountEvent, WebmailAccountRefusal> {
-  const { at } = command;
-  switch (command.type) {
-    case 'OpenWebmailAccount': {
-      if (account.status === 'open') return accept();
-      const { address, name, publicKey, key, password, lock, spoolId, sender, invitedUntil } = command;
-      if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
-      const created = { password, lock, spoolId, sender, invitedUntil };
-      return accept({ type: ACCOUNT_OPENED, address, name, publicKey, key, ...created, at });
+  decide(command, account) {
+    const { at } = command;
+    switch (command.type) {
+      case 'OpenWebmailAccount': {
+        if (account.status === 'open') return accept();
+        const { address, name, publicKey, key, password, lock, spoolId, sender, invitedUntil } = command;
+        if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
+        const created = { password, lock, spoolId, sender, invitedUntil };
+        return accept({ type: ACCOUNT_OPENED, address, name, publicKey, key, ...created, at });
+      }
+      case 'ReopenWebmailAccount':
+        if (account.status === 'open') return refuse('already-open');
+        if (account.opened === 0) return refuse('unknown');
+        return accept({ type: 'WebmailAccountReopened', at }, resetOf(command));
+      case 'EraseWebmailAccount':
+        if (account.opened === 0) return accept();
+        return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
+      // Record the notification regardless of the account's current status.
+      case 'RecordWebmailChangeTold':
+        if (account.untold !== command.change) return accept();
+        return accept({ type: 'WebmailChangeTold', change: command.change, at });
     }
-    case 'ReopenWebmailAccount':
-      if (account.status === 'open') return refuse('already-open');
-      if (account.opened === 0) return refuse('unknown');
-      return accept({ type: 'WebmailAccountReopened', at }, resetOf(command));
-    case 'EraseWebmailAccount':
-      if (account.opened === 0) return accept();
-      return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
-    // Record the notification regardless of the account's current status.
-    case 'RecordWebmailChangeTold':
-      if (account.untold !== command.change) return accept();
-      return accept({ type: 'WebmailChangeTold', change: command.change, at });
-  }
-  if (account.status !== 'open') return refuse('unknown');
-  return decideOpen(command, account);
-}
+    if (account.status !== 'open') return refuse('unknown');
+    return decideOpen(command, account);
+  },
+
+  evolve(before, event) {
+    const account = { ...before, version: before.version + 1 };
+    const { version } = account;
+    switch (event.type) {
+      case 'WebmailAccountOpened': {
+        const { address, name, publicKey, lock, spoolId, sender, invitedUntil, at } = event;
+        return {
+          ...account,
+          ...FRESH,
+          ...{ status: 'open', address, name, publicKey, lock, spoolId, sender, invitedUntil },
+          ...{ opened: version, openedAt: at, password: version, passwordAt: at },
+          closed: null,
+          // An invitation needs the mailbox to exist. Otherwise the first message creates it.
+          untold: invitedUntil === null ? null : version,
+          told: version, // legacy name
+        };
+      }
+      case 'WebmailAccountReopened':
+        return { ...account, status: 'open', closed: null };
+      case 'WebmailPasswordReset': {
+        const { lock, spoolId, at } = event;
+        const sender = event.sender === '' ? account.sender : event.sender;
+        const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
+        // An operator who resets a password passes it on personally.
+        return {
+          ...account,
+          ...FRESH,
+          ...password,
+          handedOver: event.by === 'operator',
+          untold: version,
+        };
+      }
+      case 'WebmailPasswordChosen':
+        return { ...account, chosenAt: event.at, invitedUntil: null };
+      case 'WebmailPasswordHandedOver':
+        return event.password === account.password ? { ...account, handedOver: true } : account;
+      case 'WebmailPartnerReminded':
+        return { ...account, reminders: event.number };
+      case 'WebmailLanguageSet':
+        return { ...account, language: event.language };
+      case 'WebmailSecondStepRemoved':
+        return { ...account, secondRemoved: version, untold: version };
+      case 'WebmailAccountClosed': {
+        const { by, at } = event;
+        return {
+          ...account,
+          status: 'closed',
+          closed: { by, at },
+          invitedUntil: null,
+          untold: version,
+        };
+      }
+      case 'WebmailAccountErased': {
+        const { address, name } = account; // The webmail servers must be updated.
+        const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
+        return { ...webmailAccountDecider.zero, ...pending, status: 'closed', address, name, version };
+      }
+      case 'WebmailChangeTold':
+        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
+    }
+  },
+};
 
 type OpenAccountCommand = Exclude<
   WebmailAccountCommand,
@@ -249,65 +315,3 @@ function resetOf(command: ResetPassword & { readonly at: Instant }): WebmailAcco
 
 /** The state of a newly issued password. */
 const FRESH = { handedOver: false, chosenAt: null, reminders: 0 };
-
-function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAccount {
-  const account = { ...before, version: before.version + 1 };
-  const { version } = account;
-  switch (event.type) {
-    case 'WebmailAccountOpened': {
-      const { address, name, publicKey, lock, spoolId, sender, invitedUntil, at } = event;
-      return {
-        ...account,
-        ...FRESH,
-        ...{ status: 'open', address, name, publicKey, lock, spoolId, sender, invitedUntil },
-        ...{ opened: version, openedAt: at, password: version, passwordAt: at },
-        closed: null,
-        // An invitation needs the mailbox to exist. Otherwise the first message creates it.
-        untold: invitedUntil === null ? null : version,
-        told: version, // legacy name
-      };
-    }
-    case 'WebmailAccountReopened':
-      return { ...account, status: 'open', closed: null };
-    case 'WebmailPasswordReset': {
-      const { lock, spoolId, at } = event;
-      const sender = event.sender === '' ? account.sender : event.sender;
-      const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
-      // An operator who resets a password passes it on personally.
-      return {
-        ...account,
-        ...FRESH,
-        ...password,
-        handedOver: event.by === 'operator',
-        untold: version,
-      };
-    }
-    case 'WebmailPasswordChosen':
-      return { ...account, chosenAt: event.at, invitedUntil: null };
-    case 'WebmailPasswordHandedOver':
-      return event.password === account.password ? { ...account, handedOver: true } : account;
-    case 'WebmailPartnerReminded':
-      return { ...account, reminders: event.number };
-    case 'WebmailLanguageSet':
-      return { ...account, language: event.language };
-    case 'WebmailSecondStepRemoved':
-      return { ...account, secondRemoved: version, untold: version };
-    case 'WebmailAccountClosed': {
-      const { by, at } = event;
-      return {
-        ...account,
-        status: 'closed',
-        closed: { by, at },
-        invitedUntil: null,
-        untold: version,
-      };
-    }
-    case 'WebmailAccountErased': {
-      const { address, name } = account; // The webmail servers must be updated.
-      const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
-      return { ...webmailAccountDecider.zero, ...pending, status: 'closed', address, name, version };
-    }
-    case 'WebmailChangeTold':
-      return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
-  }
-}

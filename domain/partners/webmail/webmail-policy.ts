@@ -3,7 +3,7 @@
  * always replaced as a whole.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Decision, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
 
 export const WEBMAIL_POLICY_STREAM = 'webmail/policy';
@@ -40,16 +40,8 @@ export type WebmailPolicy = z.infer<typeof webmailPolicySchema>;
 
 export const DEFAULT_WEBMAIL_POLICY: WebmailPolicy = webmailPolicySchema.parse({});
 
-export interface WebmailPolicyCommand {
-  readonly type: 'SetWebmailPolicy';
-  readonly policy: WebmailPolicy;
-  readonly at: Instant;
-}
-export interface WebmailPolicyEvent {
-  readonly type: 'WebmailPolicySet';
-  readonly policy: WebmailPolicy;
-  readonly at: Instant;
-}
+export type WebmailPolicyCommand = Timed<{ type: 'SetWebmailPolicy'; policy: WebmailPolicy }>;
+export type WebmailPolicyEvent = Timed<{ type: 'WebmailPolicySet'; policy: WebmailPolicy }>;
 
 export const webmailPolicyDecider: Decider<
   WebmailPolicyCommand,

@@ -5,7 +5,7 @@
  * A server is added with its one-time token, which the first gateway to connect redeems. All gateways present the same
  * client certificate.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const webmailServerStream = (name: string): string => `webmail-server/${name}`;
 
@@ -22,20 +22,13 @@ export interface WebmailServerFacts {
   readonly key: string;
 }
 
-export type WebmailServerCommand =
-  | {
-      readonly type: 'AddWebmailServer';
-      readonly name: string;
-      readonly server: WebmailServerFacts;
-      readonly at: Instant;
-    }
-  | { readonly type: 'RemoveWebmailServer'; readonly at: Instant };
+export type WebmailServerCommand = Timed<
+  { type: 'AddWebmailServer'; name: string; server: WebmailServerFacts } | { type: 'RemoveWebmailServer' }
+>;
 
-export type WebmailServerEvent =
-  | { readonly type: 'WebmailServerAdded'; readonly server: WebmailServerFacts; readonly at: Instant }
-  | { readonly type: 'WebmailServerRemoved'; readonly at: Instant };
-
-export type WebmailServerRefusal = 'already-there' | 'unknown' | 'malformed-name';
+export type WebmailServerEvent = Timed<
+  { type: 'WebmailServerAdded'; server: WebmailServerFacts } | { type: 'WebmailServerRemoved' }
+>;
 
 export type WebmailServer =
   | { readonly status: 'absent' | 'removed' }
@@ -47,30 +40,27 @@ export const webmailServerDecider: Decider<
   WebmailServerCommand,
   WebmailServerEvent,
   WebmailServer,
-  WebmailServerRefusal
+  'already-there' | 'unknown' | 'malformed-name'
 > = {
   zero: { status: 'absent' },
-  decide,
+  schemas: { WebmailServerAdded: 1, WebmailServerRemoved: 1 },
+
+  decide(command, state) {
+    const { at } = command;
+    if (command.type === 'RemoveWebmailServer')
+      return state.status === 'here' ? accept({ type: 'WebmailServerRemoved', at }) : refuse('unknown');
+    if (state.status === 'here') return refuse('already-there');
+    if (!NAME.test(command.name)) return refuse('malformed-name');
+    const { host, port, fingerprint, secret, certificate, key } = command.server;
+    return accept({
+      type: 'WebmailServerAdded',
+      server: { host, port, fingerprint, secret, certificate, key },
+      at,
+    });
+  },
+
   evolve: (_before, event) =>
     event.type === 'WebmailServerAdded'
       ? { status: 'here', server: event.server, since: event.at }
       : { status: 'removed' },
-  schemas: { WebmailServerAdded: 1, WebmailServerRemoved: 1 },
 };
-
-function decide(
-  command: WebmailServerCommand,
-  state: WebmailServer,
-): Decision<WebmailServerEvent, WebmailServerRefusal> {
-  const { at } = command;
-  if (command.type === 'RemoveWebmailServer')
-    return state.status === 'here' ? accept({ type: 'WebmailServerRemoved', at }) : refuse('unknown');
-  if (state.status === 'here') return refuse('already-there');
-  if (!NAME.test(command.name)) return refuse('malformed-name');
-  const { host, port, fingerprint, secret, certificate, key } = command.server;
-  return accept({
-    type: 'WebmailServerAdded',
-    server: { host, port, fingerprint, secret, certificate, key },
-    at,
-  });
-}

@@ -6,7 +6,7 @@
  * revocations and CRL numbers share one order (RFC 5280 §5.2.3: CRL numbers increase monotonically).
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { RevocationReason } from './certificate.ts';
 
 export const authorityStream = (authorityId: string): string => `authority/${authorityId}`;
@@ -43,34 +43,25 @@ export interface RevokedSerial {
 
 type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
 
-interface SerialRevocation {
-  readonly serial: string;
-  readonly reason: RevocationReason;
-  readonly notAfter: Instant;
-}
-
-interface BulkRevocation {
-  readonly serials: readonly SerialWithExpiry[];
-  readonly reason: RevocationReason;
-}
-
-export type AuthorityCommand =
-  | ({ readonly type: 'CreateAuthority'; readonly at: Instant } & AuthorityFacts)
-  | ({ readonly type: 'RevokeSerial'; readonly at: Instant } & SerialRevocation)
-  | ({ readonly type: 'RevokeSerials'; readonly at: Instant } & BulkRevocation)
-  | ({ readonly type: 'RecordCrl'; readonly at: Instant } & IssuedCrl)
+export type AuthorityCommand = Timed<
+  | ({ type: 'CreateAuthority' } & AuthorityFacts)
+  | { type: 'RevokeSerial'; serial: string; reason: RevocationReason; notAfter: Instant }
+  | { type: 'RevokeSerials'; serials: readonly SerialWithExpiry[]; reason: RevocationReason }
+  | ({ type: 'RecordCrl' } & IssuedCrl)
   /** Takes the private key offline, so that no gateway has it. */
-  | { readonly type: 'RemoveAuthorityKey'; readonly at: Instant }
+  | { type: 'RemoveAuthorityKey' }
   /** Until then the key is available on one gateway, in memory only. */
-  | { readonly type: 'LendAuthorityKey'; readonly until: Instant; readonly at: Instant };
+  | { type: 'LendAuthorityKey'; until: Instant }
+>;
 
-export type AuthorityEvent =
-  | ({ readonly type: 'AuthorityCreated'; readonly at: Instant } & AuthorityFacts)
-  | ({ readonly type: 'SerialRevoked'; readonly at: Instant } & SerialRevocation)
-  | ({ readonly type: 'SerialsRevoked'; readonly at: Instant } & BulkRevocation)
-  | ({ readonly type: 'CrlIssued'; readonly at: Instant } & IssuedCrl)
-  | { readonly type: 'AuthorityKeyRemoved'; readonly at: Instant }
-  | { readonly type: 'AuthorityKeyLent'; readonly until: Instant; readonly at: Instant };
+export type AuthorityEvent = Timed<
+  | ({ type: 'AuthorityCreated' } & AuthorityFacts)
+  | { type: 'SerialRevoked'; serial: string; reason: RevocationReason; notAfter: Instant }
+  | { type: 'SerialsRevoked'; serials: readonly SerialWithExpiry[]; reason: RevocationReason }
+  | ({ type: 'CrlIssued' } & IssuedCrl)
+  | { type: 'AuthorityKeyRemoved' }
+  | { type: 'AuthorityKeyLent'; until: Instant }
+>;
 
 export type AuthorityRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
 
@@ -106,8 +97,6 @@ export type Authority =
 
 export const authorityDecider: Decider<AuthorityCommand, AuthorityEvent, Authority, AuthorityRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     AuthorityCreated: 2,
     SerialRevoked: 1,
@@ -120,38 +109,68 @@ export const authorityDecider: Decider<AuthorityCommand, AuthorityEvent, Authori
     if (event.type === 'AuthorityCreated') return event.purpose ? 2 : 1;
     return event.type === 'CrlIssued' && event.der === undefined ? 2 : 1;
   },
-};
 
-function decide(command: AuthorityCommand, authority: Authority): Decision<AuthorityEvent, AuthorityRefusal> {
-  if (command.type === 'CreateAuthority') {
-    if (authority.status !== 'absent') return refuse('already-exists');
-    return accept({ type: 'AuthorityCreated', ...factsOf(command), at: command.at });
-  }
-  if (authority.status === 'absent') return refuse('unknown');
-  switch (command.type) {
-    case 'RevokeSerial': {
-      const { serial, reason, notAfter, at } = command;
-      if (revokedEntries(authority.revoked).some((line) => line.serial === serial)) return accept();
-      return accept({ type: 'SerialRevoked', serial, reason, notAfter, at });
+  decide(command, authority) {
+    if (command.type === 'CreateAuthority') {
+      if (authority.status !== 'absent') return refuse('already-exists');
+      return accept({ type: 'AuthorityCreated', ...factsOf(command), at: command.at });
     }
-    case 'RecordCrl': {
-      const { type: _, at, ...crl } = command;
-      if (crl.number !== nextCrlNumber(authority)) return refuse('crl-number-not-next');
-      return accept({ type: 'CrlIssued', ...crl, at });
+    if (authority.status === 'absent') return refuse('unknown');
+    switch (command.type) {
+      case 'RevokeSerial': {
+        const { serial, reason, notAfter, at } = command;
+        if (revokedEntries(authority.revoked).some((line) => line.serial === serial)) return accept();
+        return accept({ type: 'SerialRevoked', serial, reason, notAfter, at });
+      }
+      case 'RecordCrl': {
+        const { type: _, at, ...crl } = command;
+        if (crl.number !== nextCrlNumber(authority)) return refuse('crl-number-not-next');
+        return accept({ type: 'CrlIssued', ...crl, at });
+      }
+      case 'RevokeSerials': {
+        const { reason, at } = command;
+        const known = new Set(revokedEntries(authority.revoked).map(({ serial }) => serial));
+        const serials = command.serials.filter(({ serial }) => !known.has(serial));
+        return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
+      }
+      case 'RemoveAuthorityKey':
+        return authority.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
+      case 'LendAuthorityKey':
+        if (!authority.keyIsAway) return refuse('key-is-here');
+        return accept({ type: 'AuthorityKeyLent', until: command.until, at: command.at });
     }
-    case 'RevokeSerials': {
-      const { reason, at } = command;
-      const known = new Set(revokedEntries(authority.revoked).map(({ serial }) => serial));
-      const serials = command.serials.filter(({ serial }) => !known.has(serial));
-      return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
+  },
+
+  evolve(authority, event) {
+    if (event.type === 'AuthorityCreated') {
+      return { status: 'active', facts: factsOf(event), revoked: null, crl: null, crlIsDue: true };
     }
-    case 'RemoveAuthorityKey':
-      return authority.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
-    case 'LendAuthorityKey':
-      if (!authority.keyIsAway) return refuse('key-is-here');
-      return accept({ type: 'AuthorityKeyLent', until: command.until, at: command.at });
-  }
-}
+    if (authority.status === 'absent') return authority;
+    switch (event.type) {
+      case 'SerialRevoked': {
+        const { serial, reason, notAfter, at } = event;
+        const line = { serial, reason, notAfter, revokedAt: at };
+        return { ...authority, revoked: { line, before: authority.revoked }, crlIsDue: true };
+      }
+      case 'SerialsRevoked': {
+        const { serials, reason, at: revokedAt } = event;
+        const revoked = serials.reduce<RevokedList>(
+          (before, item) => ({ line: { ...item, reason, revokedAt }, before }),
+          authority.revoked,
+        );
+        return { ...authority, revoked, crlIsDue: true };
+      }
+      case 'CrlIssued': {
+        const { type: _, at: __, ...crl } = event;
+        return { ...authority, crl, crlIsDue: false };
+      }
+      case 'AuthorityKeyRemoved':
+        return { ...authority, keyIsAway: true };
+      case 'AuthorityKeyLent':
+        return authority; // For the audit log only: the loan expires by itself.
+    }
+  },
+};
 
 export function nextCrlNumber(authority: Authority): number {
   return authority.status === 'active' && authority.crl ? authority.crl.number + 1 : 1;
@@ -182,36 +201,6 @@ function revokedEntries(list: RevokedList): RevokedSerial[] {
   const entries: RevokedSerial[] = [];
   for (let rest = list; rest; rest = rest.before) entries.push(rest.line);
   return entries.reverse();
-}
-
-function evolve(authority: Authority, event: AuthorityEvent): Authority {
-  if (event.type === 'AuthorityCreated') {
-    return { status: 'active', facts: factsOf(event), revoked: null, crl: null, crlIsDue: true };
-  }
-  if (authority.status === 'absent') return authority;
-  switch (event.type) {
-    case 'SerialRevoked': {
-      const { serial, reason, notAfter, at } = event;
-      const line = { serial, reason, notAfter, revokedAt: at };
-      return { ...authority, revoked: { line, before: authority.revoked }, crlIsDue: true };
-    }
-    case 'SerialsRevoked': {
-      const { serials, reason, at: revokedAt } = event;
-      const revoked = serials.reduce<RevokedList>(
-        (before, item) => ({ line: { ...item, reason, revokedAt }, before }),
-        authority.revoked,
-      );
-      return { ...authority, revoked, crlIsDue: true };
-    }
-    case 'CrlIssued': {
-      const { type: _, at: __, ...crl } = event;
-      return { ...authority, crl, crlIsDue: false };
-    }
-    case 'AuthorityKeyRemoved':
-      return { ...authority, keyIsAway: true };
-    case 'AuthorityKeyLent':
-      return authority; // For the audit log only: the loan expires by itself.
-  }
 }
 
 function factsOf(source: AuthorityFacts): AuthorityFacts {

@@ -3,7 +3,7 @@
  *
  * Stream `certificate-profile/<domain>`, with `*` as the default. A change does not affect certificates already issued.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const ALL_DOMAINS = '*';
 export const profileStream = (domain: string): string => `certificate-profile/${domain}`;
@@ -45,52 +45,44 @@ export const VALIDITY_DAYS_MIN = 90;
 /** One day less than S/MIME BR §6.3.2 allows, because it counts any extra second as a whole day. */
 export const VALIDITY_DAYS_MAX = 824;
 
-interface DomainProfile {
-  readonly domain: string;
-  readonly profile: CertificateProfile;
-}
+export type ProfileCommand = Timed<
+  | { type: 'SetCertificateProfile'; domain: string; profile: CertificateProfile }
+  | { type: 'RemoveCertificateProfile' }
+>;
 
-export type ProfileCommand =
-  | ({ readonly type: 'SetCertificateProfile'; readonly at: Instant } & DomainProfile)
-  | { readonly type: 'RemoveCertificateProfile'; readonly at: Instant };
-
-export type ProfileEvent =
-  | ({ readonly type: 'CertificateProfileSet'; readonly at: Instant } & DomainProfile)
-  | { readonly type: 'CertificateProfileRemoved'; readonly at: Instant };
-
-export type ProfileRefusal = 'validity-out-of-range';
+export type ProfileEvent = Timed<
+  | { type: 'CertificateProfileSet'; domain: string; profile: CertificateProfile }
+  | { type: 'CertificateProfileRemoved' }
+>;
 
 /** The state is null if no profile is set. */
 export const certificateProfileDecider: Decider<
   ProfileCommand,
   ProfileEvent,
   CertificateProfile | null,
-  ProfileRefusal
+  'validity-out-of-range'
 > = {
   zero: null,
-  decide,
-  evolve: (_, event) => (event.type === 'CertificateProfileSet' ? event.profile : null),
   schemas: { CertificateProfileSet: 2, CertificateProfileRemoved: 1 },
   schemaOf: (event) => (event.type === 'CertificateProfileSet' && event.profile.postQuantum ? 2 : 1),
-};
 
-function decide(
-  command: ProfileCommand,
-  before: CertificateProfile | null,
-): Decision<ProfileEvent, ProfileRefusal> {
-  const { at } = command;
-  if (command.type === 'RemoveCertificateProfile') {
-    return before === null ? accept() : accept({ type: 'CertificateProfileRemoved', at });
-  }
-  const { domain, profile } = command;
-  const { validityDays } = profile;
-  if (!(validityDays >= VALIDITY_DAYS_MIN && validityDays <= VALIDITY_DAYS_MAX)) {
-    return refuse('validity-out-of-range');
-  }
-  const normalised = profileOf(profile);
-  if (before && JSON.stringify(profileOf(before)) === JSON.stringify(normalised)) return accept();
-  return accept({ type: 'CertificateProfileSet', domain, profile: normalised, at });
-}
+  decide(command, before) {
+    const { at } = command;
+    if (command.type === 'RemoveCertificateProfile') {
+      return before === null ? accept() : accept({ type: 'CertificateProfileRemoved', at });
+    }
+    const { domain, profile } = command;
+    const { validityDays } = profile;
+    if (!(validityDays >= VALIDITY_DAYS_MIN && validityDays <= VALIDITY_DAYS_MAX)) {
+      return refuse('validity-out-of-range');
+    }
+    const normalised = profileOf(profile);
+    if (before && JSON.stringify(profileOf(before)) === JSON.stringify(normalised)) return accept();
+    return accept({ type: 'CertificateProfileSet', domain, profile: normalised, at });
+  },
+
+  evolve: (_, event) => (event.type === 'CertificateProfileSet' ? event.profile : null),
+};
 
 function profileOf({
   validityDays,

@@ -5,7 +5,14 @@
  * certificates of an address.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 export const certificateStream = (sha256: string): string => `certificate/${sha256}`;
 
@@ -49,43 +56,32 @@ export interface CertificateFacts {
   readonly keyId: string | null;
 }
 
-export type CertificateCommand =
+export type CertificateCommand = Timed<
   | ({
-      readonly type: 'ImportCertificate';
-      readonly origin: Exclude<CertificateOrigin, 'own-ca'>;
+      type: 'ImportCertificate';
+      origin: Exclude<CertificateOrigin, 'own-ca'>;
       /** The addresses for which this public key is already recorded (from the read model). */
-      readonly keyKnownFor: readonly string[];
-      readonly at: Instant;
+      keyKnownFor: readonly string[];
     } & CertificateFacts)
-  | ({
-      readonly type: 'RecordIssuedCertificate';
-      readonly authorityId: string;
-      readonly at: Instant;
-    } & CertificateFacts)
-  | { readonly type: 'TrustCertificate'; readonly at: Instant }
-  | { readonly type: 'DistrustCertificate'; readonly at: Instant }
+  | ({ type: 'RecordIssuedCertificate'; authorityId: string } & CertificateFacts)
+  | { type: 'TrustCertificate' }
+  | { type: 'DistrustCertificate' }
   /**
    * Erased with its owner. A certificate from our own CA stays known, so that the CA can report its status, but is no
    * longer listed.
    */
-  | { readonly type: 'EraseCertificate'; readonly at: Instant }
-  | { readonly type: 'RevokeCertificate'; readonly reason: RevocationReason; readonly at: Instant };
+  | { type: 'EraseCertificate' }
+  | { type: 'RevokeCertificate'; reason: RevocationReason }
+>;
 
-export type CertificateEvent =
-  | ({
-      readonly type: 'CertificateImported';
-      readonly origin: Exclude<CertificateOrigin, 'own-ca'>;
-      readonly at: Instant;
-    } & CertificateFacts)
-  | ({
-      readonly type: 'CertificateIssued';
-      readonly authorityId: string;
-      readonly at: Instant;
-    } & CertificateFacts)
-  | { readonly type: 'CertificateTrusted'; readonly at: Instant }
-  | { readonly type: 'CertificateDistrusted'; readonly at: Instant }
-  | { readonly type: 'CertificateErased'; readonly at: Instant }
-  | { readonly type: 'CertificateRevoked'; readonly reason: RevocationReason; readonly at: Instant };
+export type CertificateEvent = Timed<
+  | ({ type: 'CertificateImported'; origin: Exclude<CertificateOrigin, 'own-ca'> } & CertificateFacts)
+  | ({ type: 'CertificateIssued'; authorityId: string } & CertificateFacts)
+  | { type: 'CertificateTrusted' }
+  | { type: 'CertificateDistrusted' }
+  | { type: 'CertificateErased' }
+  | { type: 'CertificateRevoked'; reason: RevocationReason }
+>;
 
 export type CertificateRefusal =
   | 'already-known'
@@ -132,8 +128,6 @@ export const certificateDecider: Decider<
   CertificateRefusal
 > = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     CertificateImported: 1,
     CertificateIssued: 1,
@@ -142,36 +136,57 @@ export const certificateDecider: Decider<
     CertificateRevoked: 1,
     CertificateErased: 1,
   },
-};
 
-function decide(
-  command: CertificateCommand,
-  certificate: Certificate,
-): Decision<CertificateEvent, CertificateRefusal> {
-  if (command.type === 'ImportCertificate') return decideImport(command, certificate);
-  if (command.type === 'RecordIssuedCertificate') {
-    if (certificate.status !== 'absent') return refuse('already-known');
-    const { authorityId, at } = command;
-    return accept({ type: 'CertificateIssued', authorityId, ...factsOf(command), at });
-  }
-  if (command.type === 'EraseCertificate')
-    return certificate.status === 'absent' ? accept() : accept({ type: 'CertificateErased', at: command.at });
-  if (certificate.status === 'absent') return refuse('unknown');
-  if (certificate.status === 'revoked') {
-    return command.type === 'RevokeCertificate' ? accept() : refuse('revoked'); // Revocation is final.
-  }
-  switch (command.type) {
-    case 'TrustCertificate':
-      if (certificate.trust === 'trusted') return accept();
-      if (command.at >= certificate.facts.notAfter) return refuse('expired');
-      return accept({ type: 'CertificateTrusted', at: command.at });
-    case 'DistrustCertificate':
-      if (certificate.trust === 'distrusted') return accept();
-      return accept({ type: 'CertificateDistrusted', at: command.at });
-    case 'RevokeCertificate':
-      return accept({ type: 'CertificateRevoked', reason: command.reason, at: command.at });
-  }
-}
+  decide(command, certificate) {
+    if (command.type === 'ImportCertificate') return decideImport(command, certificate);
+    if (command.type === 'RecordIssuedCertificate') {
+      if (certificate.status !== 'absent') return refuse('already-known');
+      const { authorityId, at } = command;
+      return accept({ type: 'CertificateIssued', authorityId, ...factsOf(command), at });
+    }
+    if (command.type === 'EraseCertificate')
+      return certificate.status === 'absent'
+        ? accept()
+        : accept({ type: 'CertificateErased', at: command.at });
+    if (certificate.status === 'absent') return refuse('unknown');
+    if (certificate.status === 'revoked') {
+      return command.type === 'RevokeCertificate' ? accept() : refuse('revoked'); // Revocation is final.
+    }
+    switch (command.type) {
+      case 'TrustCertificate':
+        if (certificate.trust === 'trusted') return accept();
+        if (command.at >= certificate.facts.notAfter) return refuse('expired');
+        return accept({ type: 'CertificateTrusted', at: command.at });
+      case 'DistrustCertificate':
+        if (certificate.trust === 'distrusted') return accept();
+        return accept({ type: 'CertificateDistrusted', at: command.at });
+      case 'RevokeCertificate':
+        return accept({ type: 'CertificateRevoked', reason: command.reason, at: command.at });
+    }
+  },
+
+  evolve(certificate, event) {
+    if (event.type === 'CertificateImported') {
+      // An operator who imports a leaf certificate vouches for it. Making a CA a trust anchor takes a separate command.
+      const vouched = event.origin === 'operator' && !event.usages.includes('ca');
+      return known(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
+    }
+    if (event.type === 'CertificateIssued') {
+      return known(event, 'own-ca', event.authorityId, 'trusted', event.at);
+    }
+    if (certificate.status === 'absent') return certificate;
+    switch (event.type) {
+      case 'CertificateErased':
+        return certificate.origin === 'own-ca' ? certificate : { status: 'absent' };
+      case 'CertificateTrusted':
+        return { ...certificate, trust: 'trusted', trustSince: event.at };
+      case 'CertificateDistrusted':
+        return { ...certificate, trust: 'distrusted', trustSince: event.at };
+      case 'CertificateRevoked':
+        return { ...certificate, status: 'revoked', revocation: { reason: event.reason, at: event.at } };
+    }
+  },
+};
 
 function decideImport(
   command: CertificateCommand & { type: 'ImportCertificate' },
@@ -190,28 +205,6 @@ function decideImport(
   // A key shared by several owners is a mistake or an attack, unless we hold the private key.
   if (!isCa && facts.keyId === null && otherOwners.length > 0) return refuse('key-of-another-owner');
   return accept({ type: 'CertificateImported', origin: command.origin, ...facts, at: command.at });
-}
-
-function evolve(certificate: Certificate, event: CertificateEvent): Certificate {
-  if (event.type === 'CertificateImported') {
-    // An operator who imports a leaf certificate vouches for it. Making a CA a trust anchor takes a separate command.
-    const vouched = event.origin === 'operator' && !event.usages.includes('ca');
-    return known(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
-  }
-  if (event.type === 'CertificateIssued') {
-    return known(event, 'own-ca', event.authorityId, 'trusted', event.at);
-  }
-  if (certificate.status === 'absent') return certificate;
-  switch (event.type) {
-    case 'CertificateErased':
-      return certificate.origin === 'own-ca' ? certificate : { status: 'absent' };
-    case 'CertificateTrusted':
-      return { ...certificate, trust: 'trusted', trustSince: event.at };
-    case 'CertificateDistrusted':
-      return { ...certificate, trust: 'distrusted', trustSince: event.at };
-    case 'CertificateRevoked':
-      return { ...certificate, status: 'revoked', revocation: { reason: event.reason, at: event.at } };
-  }
 }
 
 function known(

@@ -3,7 +3,7 @@
  *
  * Stream `ending-notice`.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const EXPIRY_NOTICE_STREAM = 'ending-notice';
 
@@ -14,27 +14,14 @@ interface ExpiringItem {
   readonly endsAt: Instant;
 }
 
-export interface RecordExpiryNotices {
-  readonly type: 'TellEndings';
-  readonly things: readonly ExpiringItem[];
-  readonly at: Instant;
-}
+export type RecordExpiryNotices = Timed<{ type: 'TellEndings'; things: readonly ExpiringItem[] }>;
 
-export interface ExpiryNoticesRecorded {
-  readonly type: 'EndingsTold';
-  readonly things: readonly ExpiringItem[];
-  readonly at: Instant;
-}
+export type ExpiryNoticesRecorded = Timed<{ type: 'EndingsTold'; things: readonly ExpiringItem[] }>;
 
 const nameOf = ({ thing, endsAt }: ExpiringItem): string => `${thing} ${endsAt}`;
 
 /** The state is the set of notices already sent. */
-export const expiryNoticeDecider: Decider<
-  RecordExpiryNotices,
-  ExpiryNoticesRecorded,
-  ReadonlySet<string>,
-  never
-> = {
+export const expiryNoticeDecider: Decider<RecordExpiryNotices, ExpiryNoticesRecorded, ReadonlySet<string>> = {
   zero: new Set(),
   decide({ things, at }, notified) {
     const fresh = things.filter((item) => !notified.has(nameOf(item)));

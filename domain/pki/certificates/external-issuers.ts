@@ -3,7 +3,7 @@
  *
  * Stream `external-issuers`. Users without an external issuer get certificates from our own CA.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { ALL_DOMAINS } from './certificate-profile.ts';
 
 export const EXTERNAL_ISSUERS_STREAM = 'external-issuers';
@@ -43,15 +43,13 @@ export interface AcmeAccount {
   readonly key: string;
 }
 
-export type ExternalIssuerCommand =
-  | ({ readonly type: 'SetExternalIssuer'; readonly at: Instant } & ExternalIssuer)
-  | { readonly type: 'RemoveExternalIssuer'; readonly domain: string; readonly at: Instant };
+export type ExternalIssuerCommand = Timed<
+  ({ type: 'SetExternalIssuer' } & ExternalIssuer) | { type: 'RemoveExternalIssuer'; domain: string }
+>;
 
-export type ExternalIssuerEvent =
-  | ({ readonly type: 'ExternalIssuerSet'; readonly at: Instant } & ExternalIssuer)
-  | { readonly type: 'ExternalIssuerRemoved'; readonly domain: string; readonly at: Instant };
-
-export type ExternalIssuerRefusal = 'unknown' | 'malformed';
+export type ExternalIssuerEvent = Timed<
+  ({ type: 'ExternalIssuerSet' } & ExternalIssuer) | { type: 'ExternalIssuerRemoved'; domain: string }
+>;
 
 export type ExternalIssuers = readonly ExternalIssuer[];
 
@@ -62,37 +60,32 @@ export const externalIssuersDecider: Decider<
   ExternalIssuerCommand,
   ExternalIssuerEvent,
   ExternalIssuers,
-  ExternalIssuerRefusal
+  'unknown' | 'malformed'
 > = {
   zero: [],
-  decide,
-  evolve,
   schemas: { ExternalIssuerSet: 1, ExternalIssuerRemoved: 1 },
+
+  decide(command, issuers) {
+    const { domain, at } = command;
+    const known = issuers.find((item) => item.domain === domain);
+    if (command.type === 'RemoveExternalIssuer') {
+      return known ? accept({ type: 'ExternalIssuerRemoved', domain, at }) : refuse('unknown');
+    }
+    const { url, trust, protocol, account } = command;
+    // Requests carry the password and the user's name, so HTTPS is required.
+    const isValidUrl = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
+    if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
+    if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
+    const issuer = issuerOf(command);
+    if (known && JSON.stringify(issuerOf(known)) === JSON.stringify(issuer)) return accept();
+    return accept({ type: 'ExternalIssuerSet', ...issuer, at });
+  },
+
+  evolve(issuers, event) {
+    const others = issuers.filter(({ domain }) => domain !== event.domain);
+    return event.type === 'ExternalIssuerRemoved' ? others : [...others, issuerOf(event)];
+  },
 };
-
-function decide(
-  command: ExternalIssuerCommand,
-  issuers: ExternalIssuers,
-): Decision<ExternalIssuerEvent, ExternalIssuerRefusal> {
-  const { domain, at } = command;
-  const known = issuers.find((item) => item.domain === domain);
-  if (command.type === 'RemoveExternalIssuer') {
-    return known ? accept({ type: 'ExternalIssuerRemoved', domain, at }) : refuse('unknown');
-  }
-  const { url, trust, protocol, account } = command;
-  // Requests carry the password and the user's name, so HTTPS is required.
-  const isValidUrl = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
-  if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
-  if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
-  const issuer = issuerOf(command);
-  if (known && JSON.stringify(issuerOf(known)) === JSON.stringify(issuer)) return accept();
-  return accept({ type: 'ExternalIssuerSet', ...issuer, at });
-}
-
-function evolve(issuers: ExternalIssuers, event: ExternalIssuerEvent): ExternalIssuers {
-  const others = issuers.filter(({ domain }) => domain !== event.domain);
-  return event.type === 'ExternalIssuerRemoved' ? others : [...others, issuerOf(event)];
-}
 
 function issuerOf({ domain, protocol, url, user, trust, account, identity }: ExternalIssuer): ExternalIssuer {
   return {

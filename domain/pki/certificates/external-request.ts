@@ -6,7 +6,7 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const externalRequestStream = (address: string): string => `external-request/${addressKey(address)}`;
 
@@ -33,25 +33,23 @@ interface RequestAnswer {
   readonly notAfter: Instant;
 }
 
-export type ExternalRequestCommand =
+export type ExternalRequestCommand = Timed<
   /** Erased together with the user and the key. */
-  | { readonly type: 'EraseExternalRequest'; readonly at: Instant }
-  | ({ readonly type: 'RequestExternally'; readonly at: Instant } & RequestForKey)
+  | { type: 'EraseExternalRequest' }
+  | ({ type: 'RequestExternally' } & RequestForKey)
   /** `instead` is the `resume` value that this command expects to replace. */
-  | ({
-      readonly type: 'PutOffExternalRequest';
-      readonly instead: string;
-      readonly at: Instant;
-    } & RetryState)
-  | { readonly type: 'RefuseExternalRequest'; readonly why: string; readonly at: Instant }
-  | ({ readonly type: 'AnswerExternalRequest'; readonly at: Instant } & RequestAnswer);
+  | ({ type: 'PutOffExternalRequest'; instead: string } & RetryState)
+  | { type: 'RefuseExternalRequest'; why: string }
+  | ({ type: 'AnswerExternalRequest' } & RequestAnswer)
+>;
 
-export type ExternalRequestEvent =
-  | { readonly type: 'ExternalRequestErased'; readonly at: Instant }
-  | ({ readonly type: 'ExternallyRequested'; readonly at: Instant } & RequestForKey)
-  | ({ readonly type: 'ExternalRequestPutOff'; readonly at: Instant } & RetryState)
-  | { readonly type: 'ExternalRequestRefused'; readonly why: string; readonly at: Instant }
-  | ({ readonly type: 'ExternalRequestAnswered'; readonly at: Instant } & RequestAnswer);
+export type ExternalRequestEvent = Timed<
+  | { type: 'ExternalRequestErased' }
+  | ({ type: 'ExternallyRequested' } & RequestForKey)
+  | ({ type: 'ExternalRequestPutOff' } & RetryState)
+  | { type: 'ExternalRequestRefused'; why: string }
+  | ({ type: 'ExternalRequestAnswered' } & RequestAnswer)
+>;
 
 interface SentRequest extends RequestForKey {
   /** Hex SHA-256 of the previously issued certificate that this request renews, or null. */
@@ -69,17 +67,13 @@ export type ExternalRequest =
       readonly issuer: string;
     };
 
-export type ExternalRequestRefusal = 'none-is-waiting' | 'went-on';
-
 export const externalRequestDecider: Decider<
   ExternalRequestCommand,
   ExternalRequestEvent,
   ExternalRequest,
-  ExternalRequestRefusal
+  'none-is-waiting' | 'went-on'
 > = {
   zero: { status: 'none' },
-  decide,
-  evolve,
   schemas: {
     ExternallyRequested: 1,
     ExternalRequestPutOff: 1,
@@ -87,54 +81,51 @@ export const externalRequestDecider: Decider<
     ExternalRequestAnswered: 1,
     ExternalRequestErased: 1,
   },
+
+  decide(command, state) {
+    const { at } = command;
+    if (command.type === 'EraseExternalRequest')
+      return state.status === 'none' ? accept() : accept({ type: 'ExternalRequestErased', at });
+    if (command.type === 'RequestExternally') {
+      const { keyId, request, issuer } = command;
+      return accept({ type: 'ExternallyRequested', keyId, request, issuer, at });
+    }
+    if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
+    switch (command.type) {
+      case 'PutOffExternalRequest': {
+        const { askAt, why, resume, instead } = command;
+        if (state.resume !== instead) return refuse('went-on'); // For example, by a message that arrived meanwhile.
+        return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
+      }
+      case 'RefuseExternalRequest':
+        return accept({ type: 'ExternalRequestRefused', why: command.why, at });
+      case 'AnswerExternalRequest': {
+        const { certificate, notAfter } = command;
+        return accept({ type: 'ExternalRequestAnswered', certificate, notAfter, at });
+      }
+    }
+  },
+
+  evolve(state, event) {
+    if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
+    if (event.type === 'ExternallyRequested') {
+      const { keyId, request, issuer, at } = event;
+      const renews = certificateOf(seenBy(state, issuer));
+      return { status: 'waiting', keyId, request, issuer, renews, since: at, askAt: at, why: '', resume: '' };
+    }
+    if (state.status !== 'waiting') return state;
+    if (event.type === 'ExternalRequestAnswered') {
+      const { certificate, notAfter } = event;
+      return { status: 'answered', certificate, notAfter, issuer: state.issuer };
+    }
+    if (event.type === 'ExternalRequestPutOff') {
+      const { askAt, why, resume } = event;
+      return { ...state, askAt, why, resume };
+    }
+    const { keyId, request, issuer, renews } = state;
+    return { status: 'refused', why: event.why, at: event.at, keyId, request, issuer, renews };
+  },
 };
-
-function decide(
-  command: ExternalRequestCommand,
-  state: ExternalRequest,
-): Decision<ExternalRequestEvent, ExternalRequestRefusal> {
-  const { at } = command;
-  if (command.type === 'EraseExternalRequest')
-    return state.status === 'none' ? accept() : accept({ type: 'ExternalRequestErased', at });
-  if (command.type === 'RequestExternally') {
-    const { keyId, request, issuer } = command;
-    return accept({ type: 'ExternallyRequested', keyId, request, issuer, at });
-  }
-  if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
-  switch (command.type) {
-    case 'PutOffExternalRequest': {
-      const { askAt, why, resume, instead } = command;
-      if (state.resume !== instead) return refuse('went-on'); // For example, by a message that arrived meanwhile.
-      return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
-    }
-    case 'RefuseExternalRequest':
-      return accept({ type: 'ExternalRequestRefused', why: command.why, at });
-    case 'AnswerExternalRequest': {
-      const { certificate, notAfter } = command;
-      return accept({ type: 'ExternalRequestAnswered', certificate, notAfter, at });
-    }
-  }
-}
-
-function evolve(state: ExternalRequest, event: ExternalRequestEvent): ExternalRequest {
-  if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
-  if (event.type === 'ExternallyRequested') {
-    const { keyId, request, issuer, at } = event;
-    const renews = certificateOf(seenBy(state, issuer));
-    return { status: 'waiting', keyId, request, issuer, renews, since: at, askAt: at, why: '', resume: '' };
-  }
-  if (state.status !== 'waiting') return state;
-  if (event.type === 'ExternalRequestAnswered') {
-    const { certificate, notAfter } = event;
-    return { status: 'answered', certificate, notAfter, issuer: state.issuer };
-  }
-  if (event.type === 'ExternalRequestPutOff') {
-    const { askAt, why, resume } = event;
-    return { ...state, askAt, why, resume };
-  }
-  const { keyId, request, issuer, renews } = state;
-  return { status: 'refused', why: event.why, at: event.at, keyId, request, issuer, renews };
-}
 
 /** The request as this issuer knows it: empty if it went to a different issuer. */
 export function seenBy(state: ExternalRequest, issuer: string): ExternalRequest {

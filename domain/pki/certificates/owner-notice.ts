@@ -4,7 +4,7 @@
  *
  * Stream `owner-notice`.
  */
-import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
 export const OWNER_NOTICE_STREAM = 'owner-notice';
 
@@ -22,13 +22,13 @@ export interface OwnerItem {
   readonly days: number;
 }
 
-export type OwnerNoticeCommand =
-  | { readonly type: 'ChooseOwnerNotices'; readonly wanted: boolean; readonly at: Instant }
-  | { readonly type: 'TellOwners'; readonly things: readonly OwnerItem[]; readonly at: Instant };
+export type OwnerNoticeCommand = Timed<
+  { type: 'ChooseOwnerNotices'; wanted: boolean } | { type: 'TellOwners'; things: readonly OwnerItem[] }
+>;
 
-export type OwnerNoticeEvent =
-  | { readonly type: 'OwnerNoticesChosen'; readonly wanted: boolean; readonly at: Instant }
-  | { readonly type: 'OwnersTold'; readonly things: readonly OwnerItem[]; readonly at: Instant };
+export type OwnerNoticeEvent = Timed<
+  { type: 'OwnerNoticesChosen'; wanted: boolean } | { type: 'OwnersTold'; things: readonly OwnerItem[] }
+>;
 
 export interface OwnerNotices {
   readonly wanted: boolean;
@@ -37,27 +37,24 @@ export interface OwnerNotices {
 
 const nameOf = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
 
-export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices, never> = {
+export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices> = {
   zero: { wanted: true, notified: new Set() },
-  decide,
+  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
+
+  decide(command, { wanted, notified }) {
+    const { at } = command;
+    if (command.type === 'ChooseOwnerNotices') {
+      if (command.wanted === wanted) return accept();
+      return accept({ type: 'OwnerNoticesChosen', wanted: command.wanted, at });
+    }
+    const fresh = wanted ? command.things.filter((item) => !notified.has(nameOf(item))) : [];
+    return fresh.length === 0
+      ? accept()
+      : accept({ type: 'OwnersTold', things: fresh.slice(0, ITEMS_MAX), at });
+  },
+
   evolve(state, event) {
     if (event.type === 'OwnerNoticesChosen') return { ...state, wanted: event.wanted };
     return { ...state, notified: new Set([...state.notified, ...event.things.map(nameOf)]) };
   },
-  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
 };
-
-function decide(
-  command: OwnerNoticeCommand,
-  { wanted, notified }: OwnerNotices,
-): Decision<OwnerNoticeEvent, never> {
-  const { at } = command;
-  if (command.type === 'ChooseOwnerNotices') {
-    if (command.wanted === wanted) return accept();
-    return accept({ type: 'OwnerNoticesChosen', wanted: command.wanted, at });
-  }
-  const fresh = wanted ? command.things.filter((item) => !notified.has(nameOf(item))) : [];
-  return fresh.length === 0
-    ? accept()
-    : accept({ type: 'OwnersTold', things: fresh.slice(0, ITEMS_MAX), at });
-}

@@ -4,7 +4,7 @@
  * Stream `reissue`; only one runs at a time. Progress is derived from the certificates: users who have none issued
  * since `begunAt` are pending, so any gateway can continue the job.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { RevocationReason } from './certificate.ts';
 
 export const REISSUE_STREAM = 'reissue';
@@ -33,28 +33,19 @@ export interface ReissueFailure {
   readonly why: string;
 }
 
-interface ReissueStart {
-  readonly plan: ReissuePlan;
-  readonly people: number;
-}
+export type ReissueCommand = Timed<
+  | { type: 'BeginReissue'; plan: ReissuePlan; people: number }
+  | { type: 'PauseReissue'; after: 'operator' | 'first-stage' }
+  | { type: 'ResumeReissue'; perMinute: number | null }
+  | { type: 'EndReissue'; done: number; failed: readonly ReissueFailure[]; cancelled: boolean }
+>;
 
-interface ReissueResult {
-  readonly done: number;
-  readonly failed: readonly ReissueFailure[];
-  readonly cancelled: boolean;
-}
-
-export type ReissueCommand =
-  | ({ readonly type: 'BeginReissue'; readonly at: Instant } & ReissueStart)
-  | { readonly type: 'PauseReissue'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
-  | { readonly type: 'ResumeReissue'; readonly perMinute: number | null; readonly at: Instant }
-  | ({ readonly type: 'EndReissue'; readonly at: Instant } & ReissueResult);
-
-export type ReissueEvent =
-  | ({ readonly type: 'ReissueBegun'; readonly at: Instant } & ReissueStart)
-  | { readonly type: 'ReissuePaused'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
-  | { readonly type: 'ReissueResumed'; readonly perMinute: number | null; readonly at: Instant }
-  | ({ readonly type: 'ReissueEnded'; readonly at: Instant } & ReissueResult);
+export type ReissueEvent = Timed<
+  | { type: 'ReissueBegun'; plan: ReissuePlan; people: number }
+  | { type: 'ReissuePaused'; after: 'operator' | 'first-stage' }
+  | { type: 'ReissueResumed'; perMinute: number | null }
+  | { type: 'ReissueEnded'; done: number; failed: readonly ReissueFailure[]; cancelled: boolean }
+>;
 
 export type ReissueRefusal = 'nobody-to-do' | 'one-is-under-way' | 'none-is-under-way';
 
@@ -78,51 +69,49 @@ export type Reissue =
 
 export const reissueDecider: Decider<ReissueCommand, ReissueEvent, Reissue, ReissueRefusal> = {
   zero: { status: 'none' },
-  decide,
-  evolve,
   schemas: { ReissueBegun: 1, ReissuePaused: 1, ReissueResumed: 1, ReissueEnded: 1 },
+
+  decide(command, reissue) {
+    const isOpen = reissue.status === 'running' || reissue.status === 'paused';
+    if (command.type === 'BeginReissue') {
+      const { plan, people, at } = command;
+      if (isOpen) return refuse('one-is-under-way');
+      return people === 0 ? refuse('nobody-to-do') : accept({ type: 'ReissueBegun', plan, people, at });
+    }
+    if (!isOpen) return refuse('none-is-under-way');
+    const { at } = command;
+    switch (command.type) {
+      case 'PauseReissue':
+        return reissue.status === 'paused'
+          ? accept()
+          : accept({ type: 'ReissuePaused', after: command.after, at });
+      case 'ResumeReissue':
+        return accept({ type: 'ReissueResumed', perMinute: command.perMinute, at });
+      case 'EndReissue': {
+        const { done, failed, cancelled } = command;
+        return accept({ type: 'ReissueEnded', done, failed, cancelled, at });
+      }
+    }
+  },
+
+  evolve(reissue, event) {
+    if (event.type === 'ReissueBegun') {
+      const { plan, people, at: begunAt } = event;
+      return { status: 'running', plan, people, begunAt, firstIsDone: plan.first === null };
+    }
+    if (reissue.status === 'none') return reissue;
+    const { plan, people, begunAt } = reissue;
+    switch (event.type) {
+      case 'ReissuePaused':
+        return { status: 'paused', plan, people, begunAt, after: event.after };
+      case 'ReissueResumed': {
+        const changed = { ...plan, perMinute: event.perMinute };
+        return { status: 'running', plan: changed, people, begunAt, firstIsDone: true };
+      }
+      case 'ReissueEnded': {
+        const { at: endedAt, done, failed, cancelled } = event;
+        return { status: 'ended', plan, people, begunAt, endedAt, done, failed, cancelled };
+      }
+    }
+  },
 };
-
-function decide(command: ReissueCommand, reissue: Reissue): Decision<ReissueEvent, ReissueRefusal> {
-  const isOpen = reissue.status === 'running' || reissue.status === 'paused';
-  if (command.type === 'BeginReissue') {
-    const { plan, people, at } = command;
-    if (isOpen) return refuse('one-is-under-way');
-    return people === 0 ? refuse('nobody-to-do') : accept({ type: 'ReissueBegun', plan, people, at });
-  }
-  if (!isOpen) return refuse('none-is-under-way');
-  const { at } = command;
-  switch (command.type) {
-    case 'PauseReissue':
-      return reissue.status === 'paused'
-        ? accept()
-        : accept({ type: 'ReissuePaused', after: command.after, at });
-    case 'ResumeReissue':
-      return accept({ type: 'ReissueResumed', perMinute: command.perMinute, at });
-    case 'EndReissue': {
-      const { done, failed, cancelled } = command;
-      return accept({ type: 'ReissueEnded', done, failed, cancelled, at });
-    }
-  }
-}
-
-function evolve(reissue: Reissue, event: ReissueEvent): Reissue {
-  if (event.type === 'ReissueBegun') {
-    const { plan, people, at: begunAt } = event;
-    return { status: 'running', plan, people, begunAt, firstIsDone: plan.first === null };
-  }
-  if (reissue.status === 'none') return reissue;
-  const { plan, people, begunAt } = reissue;
-  switch (event.type) {
-    case 'ReissuePaused':
-      return { status: 'paused', plan, people, begunAt, after: event.after };
-    case 'ReissueResumed': {
-      const changed = { ...plan, perMinute: event.perMinute };
-      return { status: 'running', plan: changed, people, begunAt, firstIsDone: true };
-    }
-    case 'ReissueEnded': {
-      const { at: endedAt, done, failed, cancelled } = event;
-      return { status: 'ended', plan, people, begunAt, endedAt, done, failed, cancelled };
-    }
-  }
-}

@@ -4,7 +4,7 @@
  * Stream `policy/time-stamps`. The rules decide which signatures are stamped (`timeStamp` in the `sign` action).
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const TIME_STAMP_STREAM = 'policy/time-stamps';
 
@@ -19,13 +19,13 @@ export interface TimeStampServer {
   readonly trusted: readonly Base64Url[];
 }
 
-export type TimeStampCommand =
-  | ({ readonly type: 'SetTimeStampServer'; readonly at: Instant } & TimeStampServer)
-  | { readonly type: 'RemoveTimeStampServer'; readonly url: string; readonly at: Instant };
+export type TimeStampCommand = Timed<
+  ({ type: 'SetTimeStampServer' } & TimeStampServer) | { type: 'RemoveTimeStampServer'; url: string }
+>;
 
-export type TimeStampEvent =
-  | ({ readonly type: 'TimeStampServerSet'; readonly at: Instant } & TimeStampServer)
-  | { readonly type: 'TimeStampServerRemoved'; readonly url: string; readonly at: Instant };
+export type TimeStampEvent = Timed<
+  ({ type: 'TimeStampServerSet' } & TimeStampServer) | { type: 'TimeStampServerRemoved'; url: string }
+>;
 
 export type TimeStampRefusal = 'unknown' | 'malformed' | 'too-many';
 
@@ -42,39 +42,34 @@ const TRUSTED_MAX = 10;
 export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, TimeStampRefusal> =
   {
     zero: { servers: [], version: 0 },
-    decide,
-    evolve,
     schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
+
+    decide(command, { servers }) {
+      const known = servers.find((server) => server.url === command.url);
+      if (command.type === 'RemoveTimeStampServer') {
+        if (!known) return refuse('unknown');
+        return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
+      }
+      const { url, user, policy, trusted, at } = command;
+      if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
+        return refuse('malformed');
+      }
+      if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
+      if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
+      const server: TimeStampServer = { url, user, policy, trusted };
+      if (JSON.stringify(known) === JSON.stringify(server)) return accept();
+      return accept({ type: 'TimeStampServerSet', ...server, at });
+    },
+
+    evolve(before, event) {
+      const version = before.version + 1;
+      const { servers } = before;
+      if (event.type === 'TimeStampServerRemoved') {
+        return { version, servers: servers.filter(({ url }) => url !== event.url) };
+      }
+      const { url, user, policy, trusted } = event;
+      const server: TimeStampServer = { url, user, policy, trusted };
+      const at = servers.findIndex((item) => item.url === url);
+      return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
+    },
   };
-
-function decide(
-  command: TimeStampCommand,
-  { servers }: TimeStampServers,
-): Decision<TimeStampEvent, TimeStampRefusal> {
-  const known = servers.find((server) => server.url === command.url);
-  if (command.type === 'RemoveTimeStampServer') {
-    if (!known) return refuse('unknown');
-    return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
-  }
-  const { url, user, policy, trusted, at } = command;
-  if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
-    return refuse('malformed');
-  }
-  if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
-  if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
-  const server: TimeStampServer = { url, user, policy, trusted };
-  if (JSON.stringify(known) === JSON.stringify(server)) return accept();
-  return accept({ type: 'TimeStampServerSet', ...server, at });
-}
-
-function evolve(before: TimeStampServers, event: TimeStampEvent): TimeStampServers {
-  const version = before.version + 1;
-  const { servers } = before;
-  if (event.type === 'TimeStampServerRemoved') {
-    return { version, servers: servers.filter(({ url }) => url !== event.url) };
-  }
-  const { url, user, policy, trusted } = event;
-  const server: TimeStampServer = { url, user, policy, trusted };
-  const at = servers.findIndex((item) => item.url === url);
-  return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
-}

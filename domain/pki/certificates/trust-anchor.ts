@@ -5,7 +5,7 @@
  * automatically.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const anchorStream = (sha256: string): string => `anchor/${sha256}`;
 
@@ -16,13 +16,13 @@ export interface AnchorFacts {
   readonly notAfter: Instant;
 }
 
-export type AnchorCommand =
-  | ({ readonly type: 'AddTrustAnchor'; readonly isCa: boolean; readonly at: Instant } & AnchorFacts)
-  | { readonly type: 'RemoveTrustAnchor'; readonly at: Instant };
+export type AnchorCommand = Timed<
+  ({ type: 'AddTrustAnchor'; isCa: boolean } & AnchorFacts) | { type: 'RemoveTrustAnchor' }
+>;
 
-export type AnchorEvent =
-  | ({ readonly type: 'TrustAnchorAdded'; readonly at: Instant } & AnchorFacts)
-  | { readonly type: 'TrustAnchorRemoved'; readonly at: Instant };
+export type AnchorEvent = Timed<
+  ({ type: 'TrustAnchorAdded' } & AnchorFacts) | { type: 'TrustAnchorRemoved' }
+>;
 
 export type AnchorRefusal = 'unknown' | 'not-a-ca' | 'expired';
 
@@ -32,34 +32,32 @@ export type TrustAnchor =
 
 export const trustAnchorDecider: Decider<AnchorCommand, AnchorEvent, TrustAnchor, AnchorRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: { TrustAnchorAdded: 1, TrustAnchorRemoved: 1 },
+
+  decide(command, anchor) {
+    switch (command.type) {
+      case 'AddTrustAnchor': {
+        if (anchor.status === 'trusted') return accept();
+        if (!command.isCa) return refuse('not-a-ca');
+        if (command.at > command.notAfter) return refuse('expired');
+        const { sha256, der, subject, notAfter, at } = command;
+        return accept({ type: 'TrustAnchorAdded', sha256, der, subject, notAfter, at });
+      }
+      case 'RemoveTrustAnchor':
+        if (anchor.status === 'absent') return refuse('unknown');
+        if (anchor.status === 'removed') return accept();
+        return accept({ type: 'TrustAnchorRemoved', at: command.at });
+    }
+  },
+
+  evolve(anchor, event) {
+    switch (event.type) {
+      case 'TrustAnchorAdded': {
+        const { sha256, der, subject, notAfter } = event;
+        return { status: 'trusted', facts: { sha256, der, subject, notAfter } };
+      }
+      case 'TrustAnchorRemoved':
+        return anchor.status === 'absent' ? anchor : { ...anchor, status: 'removed' };
+    }
+  },
 };
-
-function decide(command: AnchorCommand, anchor: TrustAnchor): Decision<AnchorEvent, AnchorRefusal> {
-  switch (command.type) {
-    case 'AddTrustAnchor': {
-      if (anchor.status === 'trusted') return accept();
-      if (!command.isCa) return refuse('not-a-ca');
-      if (command.at > command.notAfter) return refuse('expired');
-      const { sha256, der, subject, notAfter, at } = command;
-      return accept({ type: 'TrustAnchorAdded', sha256, der, subject, notAfter, at });
-    }
-    case 'RemoveTrustAnchor':
-      if (anchor.status === 'absent') return refuse('unknown');
-      if (anchor.status === 'removed') return accept();
-      return accept({ type: 'TrustAnchorRemoved', at: command.at });
-  }
-}
-
-function evolve(anchor: TrustAnchor, event: AnchorEvent): TrustAnchor {
-  switch (event.type) {
-    case 'TrustAnchorAdded': {
-      const { sha256, der, subject, notAfter } = event;
-      return { status: 'trusted', facts: { sha256, der, subject, notAfter } };
-    }
-    case 'TrustAnchorRemoved':
-      return anchor.status === 'absent' ? anchor : { ...anchor, status: 'removed' };
-  }
-}

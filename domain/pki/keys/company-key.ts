@@ -4,26 +4,18 @@
  * One stream. Creating the key appends to it with an expected version, so two gateways cannot each create one
  * concurrently.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
 export const COMPANY_KEY_STREAM = 'company-key';
 
-export interface ChooseCompanyKey {
-  readonly type: 'ChooseCompanyKey';
-  readonly keyId: string;
-  readonly at: Instant;
-}
+export type ChooseCompanyKey = Timed<{ type: 'ChooseCompanyKey'; keyId: string }>;
 
-export interface CompanyKeyChosen {
-  readonly type: 'CompanyKeyChosen';
-  readonly keyId: string;
-  readonly at: Instant;
-}
+export type CompanyKeyChosen = Timed<{ type: 'CompanyKeyChosen'; keyId: string }>;
 
 /** The key's id, or null until one is created. */
 type CompanyKey = string | null;
 
-export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, CompanyKey, never> = {
+export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, CompanyKey> = {
   zero: null,
   decide: ({ keyId, at }, current) =>
     keyId === current ? accept() : accept({ type: 'CompanyKeyChosen', keyId, at }),

@@ -23,7 +23,7 @@ export type ExportEvent =
   | ({ readonly type: 'RevocationExported' } & RevocationFacts);
 
 /** The state is the number of exports. */
-export const exportDecider: Decider<ExportCommand, ExportEvent, number, never> = {
+export const exportDecider: Decider<ExportCommand, ExportEvent, number> = {
   zero: 0,
   decide(command) {
     const { keyId, at } = command;

@@ -6,7 +6,7 @@
  * revoked key is kept to decrypt old mail.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { RecordedSecret } from './sealed-secret.ts';
 
 export const keyStream = (keyId: string): string => `key/${keyId}`;
@@ -43,41 +43,38 @@ export const subjectOf = (owner: KeyOwner): string =>
 export const importSubject = (keyId: string): string => `import/${keyId}`;
 export const isImported = ({ secret }: KeyFacts): boolean => secret?.subject.startsWith('import/') ?? false;
 
-export type KeyCommand =
-  | ({ readonly type: 'RecordGeneratedKey'; readonly at: Instant } & KeyFacts)
-  | ({
-      readonly type: 'RecordImportedKey';
-      readonly at: Instant;
-      readonly origin: KeyImportOrigin;
-    } & KeyFacts)
+export type KeyCommand = Timed<
+  | ({ type: 'RecordGeneratedKey' } & KeyFacts)
+  | ({ type: 'RecordImportedKey'; origin: KeyImportOrigin } & KeyFacts)
   /** A gateway can reach the HSM key at this URI. */
-  | { readonly type: 'AddKeyHandle'; readonly gateway: string; readonly uri: string; readonly at: Instant }
+  | { type: 'AddKeyHandle'; gateway: string; uri: string }
   /** This gateway's HSM no longer has the key. */
-  | { readonly type: 'WithdrawKeyHandle'; readonly gateway: string; readonly at: Instant }
-  | { readonly type: 'RetireKey'; readonly at: Instant }
+  | { type: 'WithdrawKeyHandle'; gateway: string }
+  | { type: 'RetireKey' }
   /** Erased with its owner. Old mail can no longer be decrypted with it. */
-  | { readonly type: 'EraseKey'; readonly at: Instant }
+  | { type: 'EraseKey' }
   | {
-      readonly type: 'RevokeKey';
-      readonly reason: KeyRevocationReason;
+      type: 'RevokeKey';
+      reason: KeyRevocationReason;
       /** OpenPGP: the public key including the revocation signature, for publication. */
-      readonly publicKey?: Base64Url;
-      readonly at: Instant;
-    };
+      publicKey?: Base64Url;
+    }
+>;
 
 type KeyImportOrigin = 'pkcs12' | 'pkcs8' | 'openpgp';
 export type KeyRevocationReason = 'compromised' | 'superseded' | 'owner-left' | 'unspecified';
 
-export type KeyEvent =
-  | ({ readonly type: 'KeyGenerated'; readonly at: Instant } & KeyFacts)
-  | ({ readonly type: 'KeyImported'; readonly at: Instant; readonly origin: KeyImportOrigin } & KeyFacts)
+export type KeyEvent = Timed<
+  | ({ type: 'KeyGenerated' } & KeyFacts)
+  | ({ type: 'KeyImported'; origin: KeyImportOrigin } & KeyFacts)
   /** OpenPGP: the same key after it was extended, certified or revoked. */
-  | { readonly type: 'KeyUpdated'; readonly publicKey: Base64Url; readonly at: Instant }
-  | { readonly type: 'KeyHandleAdded'; readonly gateway: string; readonly uri: string; readonly at: Instant }
-  | { readonly type: 'KeyHandleWithdrawn'; readonly gateway: string; readonly at: Instant }
-  | { readonly type: 'KeyRetired'; readonly at: Instant }
-  | { readonly type: 'KeyErased'; readonly at: Instant }
-  | { readonly type: 'KeyRevoked'; readonly reason: KeyRevocationReason; readonly at: Instant };
+  | { type: 'KeyUpdated'; publicKey: Base64Url }
+  | { type: 'KeyHandleAdded'; gateway: string; uri: string }
+  | { type: 'KeyHandleWithdrawn'; gateway: string }
+  | { type: 'KeyRetired' }
+  | { type: 'KeyErased' }
+  | { type: 'KeyRevoked'; reason: KeyRevocationReason }
+>;
 
 export type KeyRefusal = 'already-known' | 'unknown' | 'revoked';
 
@@ -87,8 +84,6 @@ export type KeyRecord =
 
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     KeyGenerated: 2,
     KeyHandleAdded: 1,
@@ -100,73 +95,73 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyRevoked: 1,
   },
   schemaOf: (event) => (event.type === 'KeyGenerated' && event.resident ? 2 : 1),
+
+  decide(command, key) {
+    if (command.type === 'RecordGeneratedKey') {
+      if (key.status !== 'absent') return refuse('already-known');
+      return accept({ type: 'KeyGenerated', ...factsOf(command), at: command.at });
+    }
+    if (command.type === 'RecordImportedKey') {
+      if (key.status !== 'absent') return refuse('already-known');
+      return accept({ type: 'KeyImported', ...factsOf(command), origin: command.origin, at: command.at });
+    }
+    if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
+    const { at } = command;
+    switch (command.type) {
+      case 'AddKeyHandle': {
+        const { gateway, uri } = command;
+        if (key.facts.resident?.[gateway] === uri) return accept();
+        return accept({ type: 'KeyHandleAdded', gateway, uri, at });
+      }
+      case 'WithdrawKeyHandle': {
+        const { gateway } = command;
+        if (!Object.hasOwn(key.facts.resident ?? {}, gateway)) return accept();
+        return accept({ type: 'KeyHandleWithdrawn', gateway, at });
+      }
+      case 'EraseKey':
+        return accept({ type: 'KeyErased', at });
+      case 'RetireKey':
+        if (key.status === 'revoked') return refuse('revoked'); // Revocation is final.
+        if (key.status === 'retired') return accept();
+        return accept({ type: 'KeyRetired', at });
+      case 'RevokeKey': {
+        const { publicKey, reason } = command;
+        if (key.status === 'revoked') return accept();
+        const revoked = { type: 'KeyRevoked', reason, at } as const;
+        return publicKey === undefined
+          ? accept(revoked)
+          : accept<KeyEvent>({ type: 'KeyUpdated', publicKey, at }, revoked);
+      }
+    }
+  },
+
+  evolve(key, event) {
+    switch (event.type) {
+      case 'KeyGenerated':
+      case 'KeyImported':
+        return { status: 'active', facts: factsOf(event), since: event.at };
+    }
+    if (key.status === 'absent') return key;
+    switch (event.type) {
+      case 'KeyHandleAdded': {
+        const resident = { ...key.facts.resident, [event.gateway]: event.uri };
+        return { ...key, facts: { ...key.facts, resident } };
+      }
+      case 'KeyHandleWithdrawn': {
+        const { [event.gateway]: _, ...resident } = key.facts.resident ?? {};
+        return { ...key, facts: { ...key.facts, resident } };
+      }
+      case 'KeyUpdated':
+        return { ...key, facts: { ...key.facts, publicKey: event.publicKey } };
+      case 'KeyErased':
+        return { status: 'absent' };
+      case 'KeyRetired':
+        return { ...key, status: 'retired' };
+      case 'KeyRevoked':
+        return { ...key, status: 'revoked' };
+    }
+  },
 };
-
-function decide(command: KeyCommand, key: KeyRecord): Decision<KeyEvent, KeyRefusal> {
-  if (command.type === 'RecordGeneratedKey') {
-    if (key.status !== 'absent') return refuse('already-known');
-    return accept({ type: 'KeyGenerated', ...factsOf(command), at: command.at });
-  }
-  if (command.type === 'RecordImportedKey') {
-    if (key.status !== 'absent') return refuse('already-known');
-    return accept({ type: 'KeyImported', ...factsOf(command), origin: command.origin, at: command.at });
-  }
-  if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
-  const { at } = command;
-  switch (command.type) {
-    case 'AddKeyHandle': {
-      const { gateway, uri } = command;
-      if (key.facts.resident?.[gateway] === uri) return accept();
-      return accept({ type: 'KeyHandleAdded', gateway, uri, at });
-    }
-    case 'WithdrawKeyHandle': {
-      const { gateway } = command;
-      if (!Object.hasOwn(key.facts.resident ?? {}, gateway)) return accept();
-      return accept({ type: 'KeyHandleWithdrawn', gateway, at });
-    }
-    case 'EraseKey':
-      return accept({ type: 'KeyErased', at });
-    case 'RetireKey':
-      if (key.status === 'revoked') return refuse('revoked'); // Revocation is final.
-      if (key.status === 'retired') return accept();
-      return accept({ type: 'KeyRetired', at });
-    case 'RevokeKey': {
-      const { publicKey, reason } = command;
-      if (key.status === 'revoked') return accept();
-      const revoked = { type: 'KeyRevoked', reason, at } as const;
-      return publicKey === undefined
-        ? accept(revoked)
-        : accept<KeyEvent>({ type: 'KeyUpdated', publicKey, at }, revoked);
-    }
-  }
-}
-
-function evolve(key: KeyRecord, event: KeyEvent): KeyRecord {
-  switch (event.type) {
-    case 'KeyGenerated':
-    case 'KeyImported':
-      return { status: 'active', facts: factsOf(event), since: event.at };
-  }
-  if (key.status === 'absent') return key;
-  switch (event.type) {
-    case 'KeyHandleAdded': {
-      const resident = { ...key.facts.resident, [event.gateway]: event.uri };
-      return { ...key, facts: { ...key.facts, resident } };
-    }
-    case 'KeyHandleWithdrawn': {
-      const { [event.gateway]: _, ...resident } = key.facts.resident ?? {};
-      return { ...key, facts: { ...key.facts, resident } };
-    }
-    case 'KeyUpdated':
-      return { ...key, facts: { ...key.facts, publicKey: event.publicKey } };
-    case 'KeyErased':
-      return { status: 'absent' };
-    case 'KeyRetired':
-      return { ...key, status: 'retired' };
-    case 'KeyRevoked':
-      return { ...key, status: 'revoked' };
-  }
-}
 
 function factsOf(source: KeyFacts): KeyFacts {
   const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident } = source;

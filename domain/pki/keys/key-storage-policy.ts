@@ -4,7 +4,7 @@
  *
  * One stream for all gateways. Existing keys are not moved.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 import type { KeyFacts } from './key-record.ts';
 
 export const KEY_RESIDENCE_STREAM = 'key-residence';
@@ -22,17 +22,11 @@ export interface KeyResidence {
 
 const ALL_IN_LOG: KeyResidence = { authorities: false, signing: false, decryption: false, dkim: false };
 
-export interface ChooseKeyResidence extends KeyResidence {
-  readonly type: 'ChooseKeyResidence';
-  readonly at: Instant;
-}
+export type ChooseKeyResidence = Timed<{ type: 'ChooseKeyResidence' } & KeyResidence>;
 
-export interface KeyResidenceChosen extends KeyResidence {
-  readonly type: 'KeyResidenceChosen';
-  readonly at: Instant;
-}
+export type KeyResidenceChosen = Timed<{ type: 'KeyResidenceChosen' } & KeyResidence>;
 
-export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen, KeyResidence, never> = {
+export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen, KeyResidence> = {
   zero: ALL_IN_LOG,
   decide({ authorities, signing, decryption, dkim, at }, before) {
     const isSame =

@@ -4,7 +4,14 @@
  * Stream `openpgp/<fingerprint>`. Sending a key by email does not make it trusted.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 export const partnerKeyStream = (fingerprint: string): string => `openpgp/${fingerprint}`;
 
@@ -23,36 +30,28 @@ export interface PartnerKeyFacts {
   readonly usages: readonly ('sign' | 'encrypt')[];
 }
 
-export type PartnerKeyCommand =
+export type PartnerKeyCommand = Timed<
   | ({
-      readonly type: 'ImportPartnerKey';
-      readonly fingerprint: string;
-      readonly origin: PartnerKeyOrigin;
+      type: 'ImportPartnerKey';
+      fingerprint: string;
+      origin: PartnerKeyOrigin;
       /** The key contains its owner's revocation. */
-      readonly revoked?: boolean;
-      readonly at: Instant;
+      revoked?: boolean;
     } & PartnerKeyFacts)
-  | { readonly type: 'TrustPartnerKey'; readonly at: Instant }
-  | { readonly type: 'DistrustPartnerKey'; readonly at: Instant }
-  | { readonly type: 'ErasePartnerKey'; readonly at: Instant }
-  | { readonly type: 'RevokePartnerKey'; readonly at: Instant };
+  | { type: 'TrustPartnerKey' }
+  | { type: 'DistrustPartnerKey' }
+  | { type: 'ErasePartnerKey' }
+  | { type: 'RevokePartnerKey' }
+>;
 
-export type PartnerKeyEvent =
-  | ({
-      readonly type: 'PartnerKeyImported';
-      readonly fingerprint: string;
-      readonly origin: PartnerKeyOrigin;
-      readonly at: Instant;
-    } & PartnerKeyFacts)
-  | ({
-      readonly type: 'PartnerKeyUpdated';
-      readonly origin: PartnerKeyOrigin;
-      readonly at: Instant;
-    } & PartnerKeyFacts)
-  | { readonly type: 'PartnerKeyTrusted'; readonly at: Instant }
-  | { readonly type: 'PartnerKeyDistrusted'; readonly at: Instant }
-  | { readonly type: 'PartnerKeyErased'; readonly at: Instant }
-  | { readonly type: 'PartnerKeyRevoked'; readonly at: Instant };
+export type PartnerKeyEvent = Timed<
+  | ({ type: 'PartnerKeyImported'; fingerprint: string; origin: PartnerKeyOrigin } & PartnerKeyFacts)
+  | ({ type: 'PartnerKeyUpdated'; origin: PartnerKeyOrigin } & PartnerKeyFacts)
+  | { type: 'PartnerKeyTrusted' }
+  | { type: 'PartnerKeyDistrusted' }
+  | { type: 'PartnerKeyErased' }
+  | { type: 'PartnerKeyRevoked' }
+>;
 
 export type PartnerKeyRefusal =
   | 'unknown'
@@ -72,8 +71,6 @@ export type PartnerKey =
 
 export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, PartnerKey, PartnerKeyRefusal> = {
   zero: { status: 'absent' },
-  decide,
-  evolve,
   schemas: {
     PartnerKeyImported: 1,
     PartnerKeyUpdated: 1,
@@ -82,28 +79,53 @@ export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, Part
     PartnerKeyRevoked: 1,
     PartnerKeyErased: 1,
   },
-};
 
-function decide(command: PartnerKeyCommand, key: PartnerKey): Decision<PartnerKeyEvent, PartnerKeyRefusal> {
-  if (command.type === 'ImportPartnerKey') return decideImport(command, key);
-  if (command.type === 'ErasePartnerKey')
-    return key.status === 'absent' ? accept() : accept({ type: 'PartnerKeyErased', at: command.at });
-  if (key.status === 'absent') return refuse('unknown');
-  if (key.status === 'revoked') {
-    return command.type === 'RevokePartnerKey' ? accept() : refuse('revoked'); // Revocation is final.
-  }
-  switch (command.type) {
-    case 'TrustPartnerKey':
-      if (key.status === 'trusted') return accept();
-      if (key.facts.expiresAt !== null && command.at >= key.facts.expiresAt) return refuse('expired');
-      return accept({ type: 'PartnerKeyTrusted', at: command.at });
-    case 'DistrustPartnerKey':
-      if (key.status === 'distrusted') return accept();
-      return accept({ type: 'PartnerKeyDistrusted', at: command.at });
-    case 'RevokePartnerKey':
-      return accept({ type: 'PartnerKeyRevoked', at: command.at });
-  }
-}
+  decide(command, key) {
+    if (command.type === 'ImportPartnerKey') return decideImport(command, key);
+    if (command.type === 'ErasePartnerKey')
+      return key.status === 'absent' ? accept() : accept({ type: 'PartnerKeyErased', at: command.at });
+    if (key.status === 'absent') return refuse('unknown');
+    if (key.status === 'revoked') {
+      return command.type === 'RevokePartnerKey' ? accept() : refuse('revoked'); // Revocation is final.
+    }
+    switch (command.type) {
+      case 'TrustPartnerKey':
+        if (key.status === 'trusted') return accept();
+        if (key.facts.expiresAt !== null && command.at >= key.facts.expiresAt) return refuse('expired');
+        return accept({ type: 'PartnerKeyTrusted', at: command.at });
+      case 'DistrustPartnerKey':
+        if (key.status === 'distrusted') return accept();
+        return accept({ type: 'PartnerKeyDistrusted', at: command.at });
+      case 'RevokePartnerKey':
+        return accept({ type: 'PartnerKeyRevoked', at: command.at });
+    }
+  },
+
+  evolve(key, event) {
+    if (event.type === 'PartnerKeyImported') {
+      const { fingerprint, origin } = event;
+      return {
+        status: origin === 'operator' ? 'trusted' : 'untrusted',
+        fingerprint,
+        origin,
+        facts: factsOf(event),
+      };
+    }
+    if (key.status === 'absent') return key;
+    switch (event.type) {
+      case 'PartnerKeyErased':
+        return { status: 'absent' };
+      case 'PartnerKeyUpdated':
+        return { ...key, facts: factsOf(event) };
+      case 'PartnerKeyTrusted':
+        return { ...key, status: 'trusted' };
+      case 'PartnerKeyDistrusted':
+        return { ...key, status: 'distrusted' };
+      case 'PartnerKeyRevoked':
+        return { ...key, status: 'revoked' };
+    }
+  },
+};
 
 function decideImport(
   command: PartnerKeyCommand & { type: 'ImportPartnerKey' },
@@ -127,31 +149,6 @@ function decideImport(
   const added = facts.addresses.some((address) => !key.facts.addresses.includes(address));
   if (added && origin !== 'operator') return refuse('address-change-needs-operator');
   return accept({ type: 'PartnerKeyUpdated', origin, ...facts, at }, ...revoked);
-}
-
-function evolve(key: PartnerKey, event: PartnerKeyEvent): PartnerKey {
-  if (event.type === 'PartnerKeyImported') {
-    const { fingerprint, origin } = event;
-    return {
-      status: origin === 'operator' ? 'trusted' : 'untrusted',
-      fingerprint,
-      origin,
-      facts: factsOf(event),
-    };
-  }
-  if (key.status === 'absent') return key;
-  switch (event.type) {
-    case 'PartnerKeyErased':
-      return { status: 'absent' };
-    case 'PartnerKeyUpdated':
-      return { ...key, facts: factsOf(event) };
-    case 'PartnerKeyTrusted':
-      return { ...key, status: 'trusted' };
-    case 'PartnerKeyDistrusted':
-      return { ...key, status: 'distrusted' };
-    case 'PartnerKeyRevoked':
-      return { ...key, status: 'revoked' };
-  }
 }
 
 function factsOf(source: PartnerKeyFacts): PartnerKeyFacts {

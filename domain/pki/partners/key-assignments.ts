@@ -7,7 +7,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const reachStream = (target: string): string => `reach/${addressKey(target)}`;
 
@@ -15,23 +15,18 @@ export const reachStream = (target: string): string => `reach/${addressKey(targe
 export const TAG_MARKS = ['+', '-', 'none'] as const;
 export type TagMark = (typeof TAG_MARKS)[number];
 
-interface TagMarkChoice {
-  readonly target: string;
-  readonly mark: TagMark;
-}
-
-export type ReachCommand =
+export type ReachCommand = Timed<
   /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
-  | { readonly type: 'AssignKey'; readonly target: string; readonly key: string; readonly at: Instant }
-  | { readonly type: 'UnassignKey'; readonly target: string; readonly key: string; readonly at: Instant }
-  | ({ readonly type: 'ChooseTagMark'; readonly at: Instant } & TagMarkChoice);
+  | { type: 'AssignKey'; target: string; key: string }
+  | { type: 'UnassignKey'; target: string; key: string }
+  | { type: 'ChooseTagMark'; target: string; mark: TagMark }
+>;
 
-export type ReachEvent =
-  | { readonly type: 'KeyAssigned'; readonly target: string; readonly key: string; readonly at: Instant }
-  | { readonly type: 'KeyUnassigned'; readonly target: string; readonly key: string; readonly at: Instant }
-  | ({ readonly type: 'TagMarkChosen'; readonly at: Instant } & TagMarkChoice);
-
-export type ReachRefusal = 'unknown';
+export type ReachEvent = Timed<
+  | { type: 'KeyAssigned'; target: string; key: string }
+  | { type: 'KeyUnassigned'; target: string; key: string }
+  | { type: 'TagMarkChosen'; target: string; mark: TagMark }
+>;
 
 export interface Reach {
   readonly target: string;
@@ -39,37 +34,35 @@ export interface Reach {
   readonly mark: TagMark;
 }
 
-export const reachDecider: Decider<ReachCommand, ReachEvent, Reach, ReachRefusal> = {
+export const reachDecider: Decider<ReachCommand, ReachEvent, Reach, 'unknown'> = {
   zero: { target: '', keys: [], mark: '+' },
-  decide,
-  evolve,
   schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1 },
+
+  decide(command, reach) {
+    const { target, at } = command;
+    if (command.type === 'ChooseTagMark') {
+      const { mark } = command;
+      return mark === reach.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
+    }
+    const { key } = command;
+    const isAssigned = reach.keys.some((item) => item.key === key);
+    if (command.type === 'AssignKey')
+      return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
+    return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');
+  },
+
+  evolve(reach, event) {
+    const { target } = event;
+    switch (event.type) {
+      case 'KeyAssigned':
+        return { ...reach, target, keys: [...reach.keys, { key: event.key, since: event.at }] };
+      case 'KeyUnassigned':
+        return { ...reach, target, keys: reach.keys.filter(({ key }) => key !== event.key) };
+      case 'TagMarkChosen':
+        return { ...reach, target, mark: event.mark };
+    }
+  },
 };
-
-function decide(command: ReachCommand, reach: Reach): Decision<ReachEvent, ReachRefusal> {
-  const { target, at } = command;
-  if (command.type === 'ChooseTagMark') {
-    const { mark } = command;
-    return mark === reach.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
-  }
-  const { key } = command;
-  const isAssigned = reach.keys.some((item) => item.key === key);
-  if (command.type === 'AssignKey')
-    return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
-  return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');
-}
-
-function evolve(reach: Reach, event: ReachEvent): Reach {
-  const { target } = event;
-  switch (event.type) {
-    case 'KeyAssigned':
-      return { ...reach, target, keys: [...reach.keys, { key: event.key, since: event.at }] };
-    case 'KeyUnassigned':
-      return { ...reach, target, keys: reach.keys.filter(({ key }) => key !== event.key) };
-    case 'TagMarkChosen':
-      return { ...reach, target, mark: event.mark };
-  }
-}
 
 /** The canonical address without its tag; null when it has none. */
 export function withoutTag(address: string, mark: TagMark): string | null {

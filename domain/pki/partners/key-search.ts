@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const KEY_SEARCH_STREAM = 'key-search';
 
@@ -87,35 +87,27 @@ export type KeySearch = z.infer<typeof keySearchSchema>;
 
 export const DEFAULT_KEY_SEARCH: KeySearch = keySearchSchema.parse({});
 
-export interface SetKeySearch {
-  readonly type: 'SetKeySearch';
-  readonly search: KeySearch;
-  readonly at: Instant;
-}
-export interface KeySearchSet {
-  readonly type: 'KeySearchSet';
-  readonly search: KeySearch;
-  readonly at: Instant;
-}
+export type SetKeySearch = Timed<{ type: 'SetKeySearch'; search: KeySearch }>;
+export type KeySearchSet = Timed<{ type: 'KeySearchSet'; search: KeySearch }>;
 export type KeySearchRefusal = 'malformed' | 'two-of-one-name';
 
 export const keySearchDecider: Decider<SetKeySearch, KeySearchSet, KeySearch, KeySearchRefusal> = {
   zero: DEFAULT_KEY_SEARCH,
-  decide,
+  schemas: { KeySearchSet: 1 },
+
+  decide(command, before) {
+    const parsed = keySearchSchema.safeParse(command.search);
+    if (!parsed.success) return refuse('malformed');
+    const search = parsed.data;
+    const names = search.sources.map(({ name }) => name.toLowerCase());
+    if (new Set(names).size < names.length) return refuse('two-of-one-name');
+    if (JSON.stringify(search) === JSON.stringify(before)) return accept();
+    return accept({ type: 'KeySearchSet', search, at: command.at });
+  },
+
   // Parsing fills in defaults for fields added since the event was recorded.
   evolve: (_before, event) => keySearchSchema.parse(event.search),
-  schemas: { KeySearchSet: 1 },
 };
-
-function decide(command: SetKeySearch, before: KeySearch): Decision<KeySearchSet, KeySearchRefusal> {
-  const parsed = keySearchSchema.safeParse(command.search);
-  if (!parsed.success) return refuse('malformed');
-  const search = parsed.data;
-  const names = search.sources.map(({ name }) => name.toLowerCase());
-  if (new Set(names).size < names.length) return refuse('two-of-one-name');
-  if (JSON.stringify(search) === JSON.stringify(before)) return accept();
-  return accept({ type: 'KeySearchSet', search, at: command.at });
-}
 
 /** The key technologies that each kind of source can provide. */
 const TECHNOLOGIES: Readonly<Record<KeySource['kind'], readonly ('smime' | 'openpgp')[]>> = {

@@ -8,7 +8,14 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 /** All spellings of an address share one stream. A whole domain has its own, without `@`. */
@@ -53,36 +60,32 @@ export interface Announcement {
   readonly signedAt: Instant;
 }
 
-export type PartnerCommand =
-  | { readonly type: 'ErasePartner'; readonly at: Instant }
-  | ({ readonly type: 'LearnCapabilities'; readonly address: string; readonly at: Instant } & Announcement)
+export type PartnerCommand = Timed<
+  | { type: 'ErasePartner' }
+  | ({ type: 'LearnCapabilities'; address: string } & Announcement)
   | {
-      readonly type: 'ChooseProfile';
-      readonly address: string;
-      readonly profile: ProfileName;
+      type: 'ChooseProfile';
+      address: string;
+      profile: ProfileName;
       /** The profile's current capabilities. Empty for `automatic`. */
-      readonly capabilities: readonly Capability[];
+      capabilities: readonly Capability[];
       /** Unchanged if absent. */
-      readonly form?: MailForm | undefined;
-      readonly at: Instant;
-    };
+      form?: MailForm | undefined;
+    }
+>;
 
-export type PartnerEvent =
-  | { readonly type: 'PartnerErased'; readonly at: Instant }
-  | ({
-      readonly type: 'PartnerCapabilitiesLearnt';
-      readonly address: string;
-      readonly at: Instant;
-    } & Announcement)
+export type PartnerEvent = Timed<
+  | { type: 'PartnerErased' }
+  | ({ type: 'PartnerCapabilitiesLearnt'; address: string } & Announcement)
   | {
-      readonly type: 'PartnerProfileChosen';
-      readonly address: string;
-      readonly profile: ProfileName;
-      readonly capabilities: readonly Capability[];
+      type: 'PartnerProfileChosen';
+      address: string;
+      profile: ProfileName;
+      capabilities: readonly Capability[];
       /** If absent, the rules decide. */
-      readonly form?: MailForm;
-      readonly at: Instant;
-    };
+      form?: MailForm;
+    }
+>;
 
 export type PartnerRefusal = 'malformed';
 
@@ -93,14 +96,6 @@ export interface Partner {
   readonly profile: { readonly name: ProfileName; readonly capabilities: readonly Capability[] } | null;
   readonly form?: MailForm | undefined;
 }
-
-export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, PartnerRefusal> = {
-  zero: { address: null, announced: null, profile: null },
-  decide,
-  evolve,
-  schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2, PartnerErased: 1 },
-  schemaOf: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
-};
 
 const needsSchema2 = ({
   form,
@@ -137,28 +132,54 @@ const CAPABILITIES_MAX = 64;
  */
 const SETTLED_AFTER_MS = 7 * DAY_MS;
 
-function decide(command: PartnerCommand, partner: Partner): Decision<PartnerEvent, PartnerRefusal> {
-  if (command.type === 'ErasePartner')
-    return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
-  if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
-  const { address, capabilities, at } = command;
-  switch (command.type) {
-    case 'LearnCapabilities':
-      return learn(command, partner);
-    case 'ChooseProfile': {
-      const { profile } = command;
-      const { signForm, headers } = command.form ?? partner.form ?? {};
-      const isSameForm = signForm === partner.form?.signForm && headers === partner.form?.headers;
-      if (isSameForm && (partner.profile?.name ?? 'automatic') === profile) {
-        if (sameList(partner.profile?.capabilities ?? [], capabilities)) return accept();
+export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, PartnerRefusal> = {
+  zero: { address: null, announced: null, profile: null },
+  schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2, PartnerErased: 1 },
+  schemaOf: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
+
+  decide(command, partner) {
+    if (command.type === 'ErasePartner')
+      return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
+    if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
+    const { address, capabilities, at } = command;
+    switch (command.type) {
+      case 'LearnCapabilities':
+        return learn(command, partner);
+      case 'ChooseProfile': {
+        const { profile } = command;
+        const { signForm, headers } = command.form ?? partner.form ?? {};
+        const isSameForm = signForm === partner.form?.signForm && headers === partner.form?.headers;
+        if (isSameForm && (partner.profile?.name ?? 'automatic') === profile) {
+          if (sameList(partner.profile?.capabilities ?? [], capabilities)) return accept();
+        }
+        const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
+        const isUnset = !signForm && !headers;
+        const chosen = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
+        return accept(isUnset ? chosen : { ...chosen, form });
       }
-      const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
-      const isUnset = !signForm && !headers;
-      const chosen = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
-      return accept(isUnset ? chosen : { ...chosen, form });
     }
-  }
-}
+  },
+
+  evolve(partner, event) {
+    switch (event.type) {
+      case 'PartnerErased':
+        return partnerDecider.zero;
+      case 'PartnerCapabilitiesLearnt': {
+        const { address, capabilities, certificate, signedAt, at } = event;
+        return { ...partner, address, announced: { capabilities, certificate, signedAt, learntAt: at } };
+      }
+      case 'PartnerProfileChosen': {
+        const { address, profile, capabilities, form } = event;
+        return {
+          address,
+          announced: partner.announced,
+          profile: profile === 'automatic' ? null : { name: profile, capabilities },
+          ...(form && { form }),
+        };
+      }
+    }
+  },
+};
 
 function learn(
   command: PartnerCommand & { type: 'LearnCapabilities' },
@@ -185,26 +206,6 @@ function sameList(a: readonly Capability[], b: readonly Capability[]): boolean {
 
 function intersection(before: readonly Capability[], now: readonly Capability[]): readonly Capability[] {
   return before.filter((item) => now.some((other) => sameCapability(item, other)));
-}
-
-function evolve(partner: Partner, event: PartnerEvent): Partner {
-  switch (event.type) {
-    case 'PartnerErased':
-      return partnerDecider.zero;
-    case 'PartnerCapabilitiesLearnt': {
-      const { address, capabilities, certificate, signedAt, at } = event;
-      return { ...partner, address, announced: { capabilities, certificate, signedAt, learntAt: at } };
-    }
-    case 'PartnerProfileChosen': {
-      const { address, profile, capabilities, form } = event;
-      return {
-        address,
-        announced: partner.announced,
-        profile: profile === 'automatic' ? null : { name: profile, capabilities },
-        ...(form && { form }),
-      };
-    }
-  }
 }
 
 /** The message format that the user's client needs. The rules decide anything that is absent. */

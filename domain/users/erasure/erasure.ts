@@ -5,7 +5,7 @@
  * Stream `erasure/<address>`. Each item is erased in its own stream, and its secrets by deleting data keys.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 export const erasureStream = (address: string): string => `erasure/${addressKey(address)}`;
 
@@ -67,22 +67,19 @@ interface Findings {
   readonly remains: readonly Remaining[];
 }
 
-export type ErasureCommand =
+export type ErasureCommand = Timed<
   /** Also used to add items found while the erasure is in progress. */
-  | ({ readonly type: 'BeginErasure'; readonly at: Instant } & Findings)
-  | { readonly type: 'EndErasure'; readonly statement: readonly string[]; readonly at: Instant };
+  ({ type: 'BeginErasure' } & Findings) | { type: 'EndErasure'; statement: readonly string[] }
+>;
 
-export interface AddressErased {
-  readonly type: 'AddressErased';
-  readonly address: string;
+export type AddressErased = Timed<{
+  type: 'AddressErased';
+  address: string;
   /** Lines of English, signed with the event, that form the proof of erasure. */
-  readonly statement: readonly string[];
-  readonly at: Instant;
-}
+  statement: readonly string[];
+}>;
 
-export type ErasureEvent =
-  | ({ readonly type: 'ErasureBegun'; readonly at: Instant } & Findings)
-  | AddressErased;
+export type ErasureEvent = Timed<({ type: 'ErasureBegun' } & Findings) | AddressErased>;
 
 export interface ErasureInProgress extends Findings {
   /** When something was last found. */
@@ -92,7 +89,20 @@ export interface ErasureInProgress extends Findings {
 /** The state is null unless an erasure is in progress. */
 export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProgress | null, 'unknown'> = {
   zero: null,
-  decide,
+  schemas: { ErasureBegun: 1, AddressErased: 1 },
+
+  decide(command, state) {
+    const { at } = command;
+    if (command.type === 'EndErasure') {
+      if (state === null) return accept();
+      return accept({ type: 'AddressErased', address: state.address, statement: command.statement, at });
+    }
+    const { address, goes, remains } = command;
+    if (state === null && !hasErasableData(command)) return refuse('unknown');
+    if (state !== null && countsOf(goes).length === 0) return accept();
+    return accept({ type: 'ErasureBegun', address, goes, remains, at });
+  },
+
   evolve(before, event) {
     if (event.type === 'AddressErased') return null;
     const { address, at } = event;
@@ -101,20 +111,7 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
     const remains = [...(before?.remains ?? []), ...later];
     return { address, at, remains, goes: mergeErasable(before?.goes ?? {}, event.goes) };
   },
-  schemas: { ErasureBegun: 1, AddressErased: 1 },
 };
-
-function decide(command: ErasureCommand, state: ErasureInProgress | null): Decision<ErasureEvent, 'unknown'> {
-  const { at } = command;
-  if (command.type === 'EndErasure') {
-    if (state === null) return accept();
-    return accept({ type: 'AddressErased', address: state.address, statement: command.statement, at });
-  }
-  const { address, goes, remains } = command;
-  if (state === null && !hasErasableData(command)) return refuse('unknown');
-  if (state !== null && countsOf(goes).length === 0) return accept();
-  return accept({ type: 'ErasureBegun', address, goes, remains, at });
-}
 
 /** A key shared by two addresses is erased with the second, so the first must be erasable even if it has nothing else. */
 export const hasErasableData = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
