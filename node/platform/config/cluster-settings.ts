@@ -1,23 +1,22 @@
 /** Cluster settings of this gateway. They take effect only after `sealgate cluster init` or `join`. */
 import { z } from 'zod';
-import { filePath, port, programPath } from './setting-schemas.ts';
+import { filePath, listenAddress, port, programPath } from './setting-schemas.ts';
+
+const hostAndPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'host:port');
 
 export const clusterSettings = z.strictObject({
   /** The listener for other gateways: HTTP/2 with mutual TLS. */
   peer: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       port: port.default(2528),
       /** The `host:port` that the others connect to. Defaults to `address:port`. */
-      advertise: z
-        .string()
-        .regex(/^[^\s/]+:\d{1,5}$/, 'host:port')
-        .optional(),
+      advertise: hostAndPort.optional(),
     })
     .prefault({}),
   etcd: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       clientPort: port.default(2379),
       peerPort: port.default(2380),
       /** The host name or address that the others connect to. Defaults to `address`. */
@@ -52,10 +51,7 @@ export const clusterSettings = z.strictObject({
   /** An external etcd as the cluster's database. Without it, the gateways run etcd themselves. */
   external: z
     .strictObject({
-      endpoints: z
-        .array(z.string().regex(/^[^\s/]+:\d{1,5}$/, 'host:port'))
-        .min(1)
-        .max(9),
+      endpoints: z.array(hostAndPort).min(1).max(9),
       /** PEM files: the servers' CA, and this gateway's client certificate and key. */
       ca: filePath,
       clientCertificate: filePath,

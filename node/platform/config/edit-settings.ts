@@ -8,11 +8,8 @@
 import {
   accessSync,
   chmodSync,
-  closeSync,
   constants,
   existsSync,
-  fsyncSync,
-  openSync,
   readFileSync,
   realpathSync,
   renameSync,
@@ -21,6 +18,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
 import { readSettingsText, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
@@ -100,12 +98,7 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
     writeFileSync(temporary, content, { mode, flag: 'wx', flush: true });
     chmodSync(temporary, mode); // Overrides the umask, so that everyone who could read the file still can.
     renameSync(temporary, path);
-    const folder = openSync(dirname(path), 'r');
-    try {
-      fsyncSync(folder);
-    } finally {
-      closeSync(folder);
-    }
+    syncFolder(dirname(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;

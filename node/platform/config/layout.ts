@@ -5,276 +5,186 @@
  */
 import { join } from 'node:path';
 
-export interface Layout {
-  readonly root: string;
-  /** The lock of each running process (node/host/supervisor/). */
-  readonly owners: string;
-  /** For restarting processes (node/host/supervisor/supervisor-client.ts). Only `web` uses it. */
-  readonly supervisorSocket: string;
-  /** This machine's run level and log level. Written by `web`, read by all. */
-  readonly levels: string;
-  /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
-  readonly serverCertificates: string;
-  /** The event log and vault (LevelDB), the head file, and this gateway's signing key. Only `ledger`. */
-  readonly ledger: string;
-  readonly ledgerSocket: string;
-  /** External users' certificates and keys from the read models. Written by `protect`, read by `web`. */
-  readonly modelTexts: string;
-  /** This gateway's X25519 node key. Only `keys`. */
-  readonly keys: string;
-  readonly keysSocket: string;
-  /** Returns plaintext PDF passwords. Only `protect` may use it. */
-  readonly keysPdfSocket: string;
-  /** Decrypts decision records. Only `web` may use it. */
-  readonly keysDecisionsSocket: string;
-  /** The token's response to the last PIN. Only `hsm`. */
-  readonly hsm: string;
-  /** HSM key operations on behalf of other gateways. Only `peer` may use it. */
-  readonly keysGatewaysSocket: string;
-  /** HSM key operations. Only `keys` may use it. */
-  readonly hsmSocket: string;
-  /** HSM status and PIN entry, for `web` and the local CLI. */
-  readonly hsmConsoleSocket: string;
-  readonly fetchSocket: string;
-  readonly validateSocket: string;
-  /** Public OCSP requests forwarded by `publish`, and nothing else. */
-  readonly ocspSocket: string;
-  /** The key and certificates with which `validate` signs OCSP responses (node/pki/tls/). */
-  readonly responder: string;
-  /** Downloaded CRLs. Only `validate`. */
-  readonly fetchedCrls: string;
-  /** Renders HTML to PDF pages. */
-  readonly renderSocket: string;
-  /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
-  readonly spoolPublicKey: string;
-  /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
-  readonly protectHeartbeatSocket: string;
-  /** The heartbeat of `send`. Its folder is the only one under `run/` that `send` can access. */
-  readonly sendHeartbeatSocket: string;
-  /** The SMTP listeners' key and certificate (node/pki/tls/). Only `receive` reads the key; `protect` writes the certificate. */
-  readonly receiveTls: string;
-  /** The same for the admin UI. */
-  readonly webTls: string;
-  /** The same for the key server. */
-  readonly publishTls: string;
-  /** The internal mail domains. Written by `protect`, read by `receive`. */
-  readonly receivePolicy: string;
-  /** Connection rules and limits. Written by `protect`, read by `receive`. */
-  readonly receiveConnectionRules: string;
-  /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
-  readonly receivePolicyUntil: string;
-  /** Served by `protect`: tells `receive` until when those files are current (node/mail/protect/receive-config/policy-lease.ts). */
-  readonly policyUntilSocket: string;
-  /** Cloud mail servers. Written by `protect`, read by `receive`. */
-  readonly receiveCloud: string;
-  /** `receive` writes here and renames into `spoolReady`. Same file system. */
-  readonly spoolIncoming: string;
-  /** Devices that may authenticate. Written by `protect`, read by `receive`. */
-  readonly receiveDevices: string;
-  /** Complete sealed messages, `<spoolId>.sgf`. `protect` reads and removes them. */
-  readonly spoolReady: string;
-  /** Files of finished messages, kept for reuse (spare-files.ts). `protect` adds them, `receive` takes them. Same file system. */
-  readonly spoolSpare: string;
-  /** Unlinked temporary files for large messages, so it always looks empty. Only `protect`. */
-  readonly scratch: string;
-  /** Cluster only: sealed originals of messages that are processed but not yet delivered, in case another copy is needed. */
-  readonly spoolKept: string;
-  /** Cluster only: the progress already made on adopted messages. Written by `peer`, read by `protect`. */
-  readonly spoolDone: string;
-  /** Cluster only: how messages are named and copied. Written by `peer`, read by `receive` and `protect`. */
-  readonly spoolPolicy: string;
-  /** Cluster only: the time until which `send` may deliver. Written by `peer`. */
-  readonly sendFence: string;
-  /** Served by `peer`: `receive` sends it copies of messages before accepting them. */
-  readonly shadowSocket: string;
-  /** Served by `peer`: `protect` and `send` report each message's progress. */
-  readonly progressSocket: string;
-  /** Commands from the pipeline that wait while the log is read-only. Only `protect`. */
-  readonly spoolOutbox: string;
-  /** The state of that outbox. Written by `protect`, read by `web`. */
-  readonly pipelineState: string;
-  /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
-  readonly seenAuthorities: string;
-  /** Quarantined messages. Only `protect`. */
-  readonly spoolHold: string;
-  /** `queue.pub`: the raw X25519 public key that `protect` seals outgoing messages to. Written by `send`. */
-  readonly queuePublicKey: string;
-  readonly queueIncoming: string;
-  /** Complete sealed outgoing messages, `<queueId>.sgf`. `send` reads and removes them. */
-  readonly queueReady: string;
-  /** Return routes to cloud mail servers, with keys and secrets, sealed to `send`. Written by `protect`. */
-  readonly queueCloud: string;
-  /** The webmail servers and the gateways' credentials for them, sealed to `send`. Written by `protect`. */
-  readonly queueWebmail: string;
-  /** Messages written in webmail, as fetched. `send` adds them, `protect` takes them. */
-  readonly webmailPosts: string;
-  /** Where `protect` writes those messages before moving them into the spool. Same file system as `spoolReady`. */
-  readonly webmailIncoming: string;
-  readonly webmailSpare: string;
-  /** The status of the webmail servers. Written by `send`, read by `web`. */
-  readonly webmailState: string;
-  /** Files of delivered messages, kept for reuse. `send` adds them, `protect` and `send` take them. Same file system. */
-  readonly queueSpare: string;
-  /** Delivery reports from `send`, which `protect` signs and queues. Same file system. */
-  readonly queueReports: string;
-  /** The delivery state of each message (attempts, next retry). Only `send`. */
-  readonly queueState: string;
-  /** The domains that have been sent yesterday's TLS report. Only `protect`. */
-  readonly tlsReported: string;
-  /** The queue's private key. Only `send`. */
-  readonly send: string;
-  /** Control commands for `send` (retry, hold, delete), dropped as files by `web` and the CLI. */
-  readonly queueCommands: string;
-  /** Requests from `receive` to `send`, and their responses (node/storage/queue/flush-request.ts). */
-  readonly queueRequests: string;
-  /** Trace journals in JSON Lines, one per process. Read by `web` and `peer`. */
-  readonly trace: string;
-  /** The sealed inputs of each decision (node/storage/decisions/). Written by `protect`, read by `web`. */
-  readonly decisions: string;
-  /** `decisions.pub`: the raw X25519 public key that they are sealed to. Written by `keys`. */
-  readonly decisionsPublicKey: string;
-  /** The files of the `web` process. */
-  readonly web: string;
-  readonly webSocket: string;
-  /** Served by `web`: `peer` forwards trace queries from other gateways. */
-  readonly traceSocket: string;
-  /** Served by `peer`: `web` sends requests to other gateways. */
-  readonly othersSocket: string;
-  readonly mailboxSocket: string;
-  /** Served by `protect`: `web` inspects quarantined messages. */
-  readonly heldSocket: string;
-  /** The portal back end in `protect`. */
-  readonly portalSocket: string;
-  /** Served by `web`: the key server looks up public keys. */
-  readonly publishSocket: string;
-  /** Sealed replies on their way from the portal to its back end. */
-  readonly portalIncoming: string;
-  readonly portalReady: string;
-  readonly portalSpare: string;
-  /** Where the portal back end writes replies before moving them into the spool. Same file system as `spoolReady`. */
-  readonly portalBackendIncoming: string;
-  /** A webmail server's mailboxes, settings and key. Only `webmail`. */
-  readonly webmail: string;
-  /** One socket per webmail session. */
-  readonly webmailSessions: string;
-  /** Messages being composed in webmail, one folder per session. */
-  readonly webmailWritten: string;
-  /** Cluster membership: this gateway's certificates and `clusterFile`. Read by `ledger` and `peer`. */
-  readonly cluster: string;
-  /** Exists once this gateway is a cluster member: its identity and the addresses of the others. */
-  readonly clusterFile: string;
-  /** etcd's data, process id and log, one folder per generation. */
-  readonly etcd: string;
-  /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
-  readonly unpacked: string;
-  /**
-   * The backup that this folder was restored from, until that is recorded in the log. Written by `sealgate restore`,
-   * read by `web`.
-   */
-  readonly restored: string;
-  /** Copies of messages accepted by other gateways, one folder per owner. Only `peer`. */
-  readonly shadow: string;
-  /** The number of copies. Written by `peer`, read by `web`. */
-  readonly shadowCounts: string;
-  /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
-  readonly traceCopies: string;
-  /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */
-  readonly mailbox: string;
-}
+export type Layout = Readonly<ReturnType<typeof pathsUnder>>;
 
-export function layoutOf(root: string): Layout {
+export const layoutOf = (root: string): Layout => pathsUnder(root);
+
+function pathsUnder(root: string) {
   const at = (...parts: string[]): string => join(root, ...parts);
   return {
     root,
+    /** The lock of each running process (node/host/supervisor/). */
     owners: at('owners'),
+    /** For restarting processes (node/host/supervisor/supervisor-client.ts). Only `web` uses it. */
     supervisorSocket: at('run', 'start.sock'),
+    /** This machine's run level and log level. Written by `web`, read by all. */
     levels: at('levels'),
+    /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
     serverCertificates: at('tls'),
+    /** The event log and vault (LevelDB), the head file, and this gateway's signing key. Only `ledger`. */
     ledger: at('ledger'),
     ledgerSocket: at('run', 'ledger.sock'),
+    /** External users' certificates and keys from the read models. Written by `protect`, read by `web`. */
     modelTexts: at('models', 'texts'),
+    /** This gateway's X25519 node key. Only `keys`. */
     keys: at('keys'),
     keysSocket: at('run', 'keys.sock'),
+    /** Returns plaintext PDF passwords. Only `protect` may use it. */
     keysPdfSocket: at('run', 'keys-pdf.sock'),
+    /** Decrypts decision records. Only `web` may use it. */
     keysDecisionsSocket: at('run', 'keys-decisions.sock'),
+    /** The token's response to the last PIN. Only `hsm`. */
     hsm: at('hsm'),
+    /** HSM key operations on behalf of other gateways. Only `peer` may use it. */
     keysGatewaysSocket: at('run', 'keys-gateways.sock'),
+    /** HSM key operations. Only `keys` may use it. */
     hsmSocket: at('run', 'hsm.sock'),
+    /** HSM status and PIN entry, for `web` and the local CLI. */
     hsmConsoleSocket: at('run', 'hsm-console.sock'),
     fetchSocket: at('run', 'fetch.sock'),
     validateSocket: at('run', 'validate.sock'),
+    /** Public OCSP requests forwarded by `publish`, and nothing else. */
     ocspSocket: at('run', 'ocsp.sock'),
+    /** The key and certificates with which `validate` signs OCSP responses (node/pki/tls/). */
     responder: at('validate', 'responder'),
+    /** Downloaded CRLs. Only `validate`. */
     fetchedCrls: at('validate', 'lists'),
+    /** Renders HTML to PDF pages. */
     renderSocket: at('run', 'render.sock'),
+    /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
     spoolPublicKey: at('spool', 'spool.pub'),
+    /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
     protectHeartbeatSocket: at('run', 'protect.sock'),
+    /** The heartbeat of `send`. Its folder is the only one under `run/` that `send` can access. */
     sendHeartbeatSocket: at('run', 'send', 'pulse.sock'),
+    /** The SMTP listeners' key and certificate (node/pki/tls/). Only `receive` reads the key; `protect` writes the certificate. */
     receiveTls: at('receive', 'tls'),
+    /** The same for the admin UI. */
     webTls: at('web', 'tls'),
+    /** The same for the key server. */
     publishTls: at('publish', 'tls'),
+    /** The internal mail domains. Written by `protect`, read by `receive`. */
     receivePolicy: at('spool', 'receive-policy.json'),
+    /** Connection rules and limits. Written by `protect`, read by `receive`. */
     receiveConnectionRules: at('spool', 'receive-door.json'),
+    /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
     receivePolicyUntil: at('spool', 'receive-policy-until'),
+    /** Served by `protect`: tells `receive` until when those files are current (node/mail/protect/receive-config/policy-lease.ts). */
     policyUntilSocket: at('run', 'policy-until.sock'),
+    /** Devices that may authenticate. Written by `protect`, read by `receive`. */
     receiveDevices: at('spool', 'receive-devices.json'),
+    /** Cloud mail servers. Written by `protect`, read by `receive`. */
     receiveCloud: at('spool', 'receive-cloud.json'),
+    /** `receive` writes here and renames into `spoolReady`. Same file system. */
     spoolIncoming: at('spool', 'incoming'),
+    /** Complete sealed messages, `<spoolId>.sgf`. `protect` reads and removes them. */
     spoolReady: at('spool', 'ready'),
+    /** Files of finished messages, kept for reuse (spare-files.ts). `protect` adds them, `receive` takes them. Same file system. */
     spoolSpare: at('spool', 'spare'),
+    /** Unlinked temporary files for large messages, so it always looks empty. Only `protect`. */
     scratch: at('spool', 'scratch'),
+    /** Cluster only: sealed originals of messages that are processed but not yet delivered, in case another copy is needed. */
     spoolKept: at('spool', 'kept'),
+    /** Cluster only: the progress already made on adopted messages. Written by `peer`, read by `protect`. */
     spoolDone: at('spool', 'done'),
+    /** Cluster only: how messages are named and copied. Written by `peer`, read by `receive` and `protect`. */
     spoolPolicy: at('spool', 'shadow.json'),
+    /** Cluster only: the time until which `send` may deliver. Written by `peer`. */
     sendFence: at('spool', 'fence.json'),
+    /** Served by `peer`: `receive` sends it copies of messages before accepting them. */
     shadowSocket: at('run', 'shadow.sock'),
+    /** Served by `peer`: `protect` and `send` report each message's progress. */
     progressSocket: at('run', 'progress.sock'),
+    /** Commands from the pipeline that wait while the log is read-only. Only `protect`. */
     spoolOutbox: at('spool', 'outbox.jsonl'),
+    /** The state of that outbox. Written by `protect`, read by `web`. */
     pipelineState: at('spool', 'line.json'),
+    /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
     seenAuthorities: at('spool', 'authorities.json'),
+    /** Quarantined messages. Only `protect`. */
     spoolHold: at('spool', 'hold'),
+    /** `queue.pub`: the raw X25519 public key that `protect` seals outgoing messages to. Written by `send`. */
     queuePublicKey: at('queue', 'queue.pub'),
     queueIncoming: at('queue', 'incoming'),
+    /** Complete sealed outgoing messages, `<queueId>.sgf`. `send` reads and removes them. */
     queueReady: at('queue', 'ready'),
+    /** Return routes to cloud mail servers, with keys and secrets, sealed to `send`. Written by `protect`. */
     queueCloud: at('queue', 'cloud.sgf'),
+    /** The webmail servers and the gateways' credentials for them, sealed to `send`. Written by `protect`. */
     queueWebmail: at('queue', 'webmail.sgf'),
+    /** Messages written in webmail, as fetched. `send` adds them, `protect` takes them. */
     webmailPosts: at('queue', 'posts'),
+    /** Where `protect` writes those messages before moving them into the spool. Same file system as `spoolReady`. */
     webmailIncoming: at('spool', 'webmail'),
     webmailSpare: at('spool', 'webmail-spare'),
+    /** The status of the webmail servers. Written by `send`, read by `web`. */
     webmailState: at('queue', 'state', 'webmail.json'),
+    /** Files of delivered messages, kept for reuse. `send` adds them, `protect` and `send` take them. Same file system. */
     queueSpare: at('queue', 'spare'),
+    /** Delivery reports from `send`, which `protect` signs and queues. Same file system. */
     queueReports: at('queue', 'reports'),
+    /** The delivery state of each message (attempts, next retry). Only `send`. */
     queueState: at('queue', 'state'),
+    /** Control commands for `send` (retry, hold, delete), dropped as files by `web` and the CLI. */
     queueCommands: at('queue', 'commands'),
+    /** Requests from `receive` to `send`, and their responses (node/storage/queue/flush-request.ts). */
     queueRequests: at('queue', 'questions'),
+    /** The domains that have been sent yesterday's TLS report. Only `protect`. */
     tlsReported: at('queue', 'tls-reported.json'),
+    /** The queue's private key. Only `send`. */
     send: at('send'),
+    /** Trace journals in JSON Lines, one per process. Read by `web` and `peer`. */
     trace: at('trace'),
+    /** The sealed inputs of each decision (node/storage/decisions/). Written by `protect`, read by `web`. */
     decisions: at('decisions', 'records'),
+    /** `decisions.pub`: the raw X25519 public key that they are sealed to. Written by `keys`. */
     decisionsPublicKey: at('decisions', 'decisions.pub'),
+    /** The files of the `web` process. */
     web: at('web'),
     webSocket: at('run', 'web.sock'),
+    /** Served by `web`: `peer` forwards trace queries from other gateways. */
     traceSocket: at('run', 'trace.sock'),
+    /** Served by `peer`: `web` sends requests to other gateways. */
     othersSocket: at('run', 'others.sock'),
     mailboxSocket: at('run', 'mailbox.sock'),
+    /** Served by `protect`: `web` inspects quarantined messages. */
     heldSocket: at('run', 'held.sock'),
+    /** The portal back end in `protect`. */
     portalSocket: at('run', 'portal.sock'),
+    /** Served by `web`: the key server looks up public keys. */
     publishSocket: at('run', 'publish.sock'),
+    /** Sealed replies on their way from the portal to its back end. */
     portalIncoming: at('portal', 'incoming'),
     portalReady: at('portal', 'ready'),
     portalSpare: at('portal', 'spare'),
+    /** Where the portal back end writes replies before moving them into the spool. Same file system as `spoolReady`. */
     portalBackendIncoming: at('spool', 'desk'),
+    /** A webmail server's mailboxes, settings and key. Only `webmail`. */
     webmail: at('webmail'),
+    /** One socket per webmail session. */
     webmailSessions: at('run', 'wm'),
+    /** Messages being composed in webmail, one folder per session. */
     webmailWritten: at('webmail', 'written'),
+    /** Cluster membership: this gateway's certificates and `clusterFile`. Read by `ledger` and `peer`. */
     cluster: at('cluster'),
+    /** Exists once this gateway is a cluster member: its identity and the addresses of the others. */
     clusterFile: at('cluster', 'cluster.json'),
+    /** etcd's data, process id and log, one folder per generation. */
     etcd: at('etcd'),
+    /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
     unpacked: at('unpacked'),
+    /**
+     * The backup that this folder was restored from, until that is recorded in the log. Written by `sealgate restore`,
+     * read by `web`.
+     */
     restored: at('web', 'restored.json'),
+    /** Copies of messages accepted by other gateways, one folder per owner. Only `peer`. */
     shadow: at('shadow'),
+    /** The number of copies. Written by `peer`, read by `web`. */
     shadowCounts: at('shadow', 'counts.json'),
+    /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
     traceCopies: at('trace-copies'),
+    /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */
     mailbox: at('mailbox'),
   };
 }

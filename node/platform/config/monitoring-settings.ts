@@ -1,7 +1,7 @@
 /** Settings for log forwarding and alert timing. */
 import { z } from 'zod';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { filePath } from './setting-schemas.ts';
+import { filePath, nonNegative } from './setting-schemas.ts';
 import { syslogAddress } from './syslog-address.ts';
 
 export const logSettings = z.strictObject({
@@ -22,23 +22,11 @@ export const logSettings = z.strictObject({
 
 export const alertSettings = z.strictObject({
   /** Longer than a process or another gateway needs to restart. */
-  raiseAfterMs: z
-    .number()
-    .int()
-    .nonnegative()
-    .default(2 * MINUTE_MS),
+  raiseAfterMs: nonNegative.default(2 * MINUTE_MS),
   /** A problem that recurs within this time continues the same alert. */
-  endAfterMs: z
-    .number()
-    .int()
-    .nonnegative()
-    .default(5 * MINUTE_MS),
+  endAfterMs: nonNegative.default(5 * MINUTE_MS),
   /** 0 disables reminders. */
-  remindAfterMs: z
-    .number()
-    .int()
-    .nonnegative()
-    .default(24 * 60 * MINUTE_MS),
+  remindAfterMs: nonNegative.default(24 * 60 * MINUTE_MS),
   /** The admin UI's URL. By default it is built from `hostname` and `web.port`. */
   pageUrl: z.url({ protocol: /^https?$/, error: 'an address that begins with https://' }).optional(),
 });

@@ -1,6 +1,6 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
-import { filePath, port } from './setting-schemas.ts';
+import { filePath, port, positive } from './setting-schemas.ts';
 import { parseHost } from './written-settings.ts';
 
 /** Outbound TLS settings. */
@@ -25,17 +25,14 @@ const sendTlsSettings = {
     .optional(),
 };
 
-const milliseconds = z.number().int().positive();
-const count = z.number().int().positive();
-
 /** Delays between attempts. The last one repeats until the message expires. */
-const delays = z.array(milliseconds).min(1);
+const delays = z.array(positive).min(1);
 
 const limits = {
   /** Maximum concurrent connections. Defaults to `perDestinationMax`. */
-  connectionsMax: count.optional(),
+  connectionsMax: positive.optional(),
   /** Messages are spaced evenly. Unlimited if absent. */
-  mailsPerMinute: count.optional(),
+  mailsPerMinute: positive.optional(),
 };
 
 const route = z.strictObject({
@@ -54,7 +51,7 @@ const route = z.strictObject({
   passwordFile: filePath.optional(),
   ...limits,
   retryAfterMs: delays.optional(),
-  lifetimeMs: milliseconds.optional(),
+  lifetimeMs: positive.optional(),
 });
 
 /** Mail servers that many domains share, such as those of a large provider. */
@@ -70,10 +67,10 @@ export const sendSettings = z
     routes: z.array(route).default([]),
     /** Limits shared by all domains that these servers handle. */
     providers: z.array(provider).default([]),
-    perDestinationMax: count.default(20),
+    perDestinationMax: positive.default(20),
     retryAfterMs: delays.default([60_000, 300_000, 900_000, 3_600_000]),
-    lifetimeMs: milliseconds.default(5 * 86_400_000),
-    delayNoticeAfterMs: milliseconds.default(4 * 3_600_000),
+    lifetimeMs: positive.default(5 * 86_400_000),
+    delayNoticeAfterMs: positive.default(4 * 3_600_000),
     /** A PEM file of CAs for routes with `tls: verified`, in addition to the built-in ones. */
     tlsCaFile: filePath.optional(),
     ...sendTlsSettings,
@@ -84,8 +81,8 @@ export const sendSettings = z
     /** The address families to connect with. */
     ipVersions: z.enum(['all', 'ipv4', 'ipv6']).default('all'),
     /** Per address. */
-    connectTimeoutMs: milliseconds.default(30_000),
+    connectTimeoutMs: positive.default(30_000),
     /** Per reply. The other timeouts of RFC 5321 §4.5.3.2 are derived from it (node/mail/smtp-client/session.ts). */
-    idleTimeoutMs: milliseconds.default(300_000),
+    idleTimeoutMs: positive.default(300_000),
   })
   .prefault({});

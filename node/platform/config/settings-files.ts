@@ -8,7 +8,11 @@ type Schema = z.core.$ZodTypes;
 
 /** Makes every path in `value`, the output of `schema`, absolute. */
 export function withFilesFrom<T>(folder: string, schema: z.ZodType<T>, value: T): T {
-  return resolvePaths(schema as unknown as Schema, value, folder) as T;
+  return mapPaths(schema as unknown as Schema, value, [], ({ path }, kind) => {
+    if (kind === filePath) return resolve(folder, path);
+    // A name without a slash is looked up in PATH.
+    return kind === programPath && !path.includes('/') ? path : resolveWithFallback(folder, path);
+  }) as T;
 }
 
 export interface NamedPath {
@@ -19,41 +23,35 @@ export interface NamedPath {
 
 /** Lists the files and folders that the settings refer to, excluding programs. */
 export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
-  return collectPaths(schema as unknown as Schema, value, []);
-}
-
-function collectPaths(schema: Schema | undefined, value: unknown, entry: NamedPath['entry']): NamedPath[] {
-  if (!schema || value === undefined || value === '') return [];
-  if (schema === (filePath as unknown) || schema === (portalFilePath as unknown))
-    return [{ entry, path: value as string }];
-  const { def } = schema._zod;
-  if ('innerType' in def) return collectPaths(def.innerType as Schema, value, entry);
-  if (def.type === 'array')
-    return (value as unknown[]).flatMap((item, at) =>
-      collectPaths(def.element as Schema, item, [...entry, at]),
-    );
-  if (def.type !== 'object') return [];
-  return Object.entries(value as object).flatMap(([key, part]) =>
-    collectPaths(def.shape[key] as Schema | undefined, part, [...entry, key]),
-  );
-}
-
-function resolvePaths(schema: Schema, value: unknown, folder: string): unknown {
-  if (value === undefined || value === '') return value; // An empty path means none.
-  if (schema === (filePath as unknown)) return resolve(folder, value as string);
-  if (schema === (portalFilePath as unknown)) return resolveWithFallback(folder, value as string);
-  // A name without a slash is looked up in PATH.
-  if (schema === (programPath as unknown))
-    return (value as string).includes('/') ? resolveWithFallback(folder, value as string) : value;
-  const { def } = schema._zod;
-  if ('innerType' in def) return resolvePaths(def.innerType as Schema, value, folder);
-  if (def.type === 'array')
-    return (value as unknown[]).map((item) => resolvePaths(def.element as Schema, item, folder));
-  if (def.type !== 'object') return value;
-  const parts = Object.entries(value as object).map(([key, part]) => {
-    const inner = def.shape[key] as Schema | undefined;
-    return [key, inner ? resolvePaths(inner, part, folder) : part];
+  const paths: NamedPath[] = [];
+  mapPaths(schema as unknown as Schema, value, [], (named, kind) => {
+    if (kind !== programPath) paths.push(named);
+    return named.path;
   });
+  return paths;
+}
+
+/** Returns `value` with each path replaced by the result of `change`. `kind` is the path's schema. */
+function mapPaths(
+  schema: Schema | undefined,
+  value: unknown,
+  entry: NamedPath['entry'],
+  change: (named: NamedPath, kind: z.ZodString) => string,
+): unknown {
+  if (!schema || value === undefined || value === '') return value; // An empty path means none.
+  const kind = [filePath, portalFilePath, programPath].find((one: unknown) => one === schema);
+  if (kind) return change({ entry, path: value as string }, kind);
+  const { def } = schema._zod;
+  if ('innerType' in def) return mapPaths(def.innerType as Schema, value, entry, change);
+  if (def.type === 'array')
+    return (value as unknown[]).map((item, at) =>
+      mapPaths(def.element as Schema, item, [...entry, at], change),
+    );
+  if (def.type !== 'object') return value;
+  const parts = Object.entries(value as object).map(([key, part]) => [
+    key,
+    mapPaths(def.shape[key] as Schema | undefined, part, [...entry, key], change),
+  ]);
   return Object.fromEntries(parts);
 }
 

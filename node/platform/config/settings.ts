@@ -12,7 +12,15 @@ import { KEPT_DAYS_MAX } from './kept-days.ts';
 import { alertSettings, logSettings } from './monitoring-settings.ts';
 import { proxySettings } from './proxy-settings.ts';
 import { sendSettings } from './send-settings.ts';
-import { filePath, port, portalFilePath, programPath } from './setting-schemas.ts';
+import {
+  filePath,
+  listenAddress,
+  nonNegative,
+  port,
+  portalFilePath,
+  positive,
+  programPath,
+} from './setting-schemas.ts';
 import { isRange, parseHost, rangeList } from './written-settings.ts';
 
 const RANGE = 'an IP address or a range such as 192.0.2.0/24';
@@ -35,7 +43,7 @@ const mailbox = z.string().transform((text, context) => {
 
 const listener = z.strictObject({
   name: z.string().min(1),
-  address: z.string().default('127.0.0.1'),
+  address: listenAddress,
   port,
   /**
    * Messages received on an `inside` listener are signed and encrypted; those on an `outside` listener are decrypted
@@ -89,34 +97,26 @@ export const settingsSchema = z.strictObject({
       /** PEM files for STARTTLS, from any CA. */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
-      sizeBytesMax: z
-        .number()
-        .int()
-        .positive()
-        .default(100 * 1024 * 1024),
-      recipientsMax: z.number().int().positive().default(1000),
-      connectionsMax: z.number().int().positive().default(500),
+      sizeBytesMax: positive.default(100 * 1024 * 1024),
+      recipientsMax: positive.default(1000),
+      connectionsMax: positive.default(500),
       /** Per client address, so that no client can use all connections. A mail server opens a few dozen. */
-      connectionsPerPeerMax: z.number().int().positive().default(100),
-      idleTimeoutMs: z.number().int().positive().default(300_000),
+      connectionsPerPeerMax: positive.default(100),
+      idleTimeoutMs: positive.default(300_000),
       /** The recipient of mail for `postmaster` at `hostname`. Defaults to the postmaster of the enclosing mail domain. */
       postmaster: mailbox.optional(),
       /** A message that has passed this many servers is looping (RFC 5321 §6.3 recommends at least 100). */
-      receivedLinesMax: z.number().int().positive().default(100),
+      receivedLinesMax: positive.default(100),
       /** With less free space than this, messages are deferred with 452. */
-      freeBytesMin: z
-        .number()
-        .int()
-        .nonnegative()
-        .default(64 * 1024 * 1024),
+      freeBytesMin: nonNegative.default(64 * 1024 * 1024),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
   protect: z
     .strictObject({
       workers: z.number().int().min(1).max(64).default(2),
-      mailTimeoutMs: z.number().int().positive().default(120_000),
-      workerMemoryMb: z.number().int().positive().default(256),
+      mailTimeoutMs: positive.default(120_000),
+      workerMemoryMb: positive.default(256),
       /** How long a message waits, from its arrival, for a key or revocation lookup that fails. */
       lookupWaitMs: z.number().int().min(0).max(86_400_000).default(1_800_000),
       /** What happens after that if the rules would send it unencrypted for lack of a key. */
@@ -132,7 +132,7 @@ export const settingsSchema = z.strictObject({
   send: sendSettings,
   web: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       port: port.default(8080),
       /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
       tls: z.enum(['own-ca', 'none']).default('none'),
@@ -142,14 +142,14 @@ export const settingsSchema = z.strictObject({
       /** Proxies (CIDR) whose `X-Forwarded-For` is trusted, so that the lockout applies to the browser's address. */
       trustedProxies: lenientRanges.default([]),
       /** A separate plain HTTP port that serves only CRLs. */
-      crl: z.strictObject({ address: z.string().default('127.0.0.1'), port }).optional(),
+      crl: z.strictObject({ address: listenAddress, port }).optional(),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
   /** The portal where recipients reply to PDF mail, on its own host name. Off if absent. */
   portal: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       port: port.default(8443),
       /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
       tlsCertificate: portalFilePath.optional(),
@@ -159,17 +159,13 @@ export const settingsSchema = z.strictObject({
       trustedProxies: lenientRanges.default([]),
       /** Per reply. */
       filesMax: z.number().int().min(1).max(100).default(20),
-      attachmentsBytesMax: z
-        .number()
-        .int()
-        .positive()
-        .default(25 * 1024 * 1024),
+      attachmentsBytesMax: positive.default(25 * 1024 * 1024),
     })
     .optional(),
   /** The public key server for users' keys and certificates. Off if absent. */
   publish: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       port: port.default(8444),
       /** An additional plain HTTP port, for signed objects that clients fetch without TLS. Off if absent. */
       httpPort: port.optional(),
@@ -196,7 +192,7 @@ export const settingsSchema = z.strictObject({
   /** A webmail server, either on its own machine in the DMZ (`sealgate webmail`) or on a gateway. Off if absent. */
   webmail: z
     .strictObject({
-      address: z.string().default('127.0.0.1'),
+      address: listenAddress,
       port: port.default(8445),
       /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
       tlsCertificate: filePath.optional(),
@@ -204,17 +200,13 @@ export const settingsSchema = z.strictObject({
       behindTls: z.boolean().default(false),
       trustedProxies: lenientRanges.default([]),
       /** The listener for gateways. The webmail server makes no outgoing connections. */
-      linkAddress: z.string().default('127.0.0.1'),
+      linkAddress: listenAddress,
       linkPort: port.default(8446),
       /** The name or address that gateways connect to. Defaults to `hostname`. */
       linkHost: z.string().min(1).max(253).optional(),
       /** Concurrent sessions. Each has its own process of 40 MB. */
       sessionsMax: z.number().int().min(1).max(10_000).default(100),
-      freeBytesMin: z
-        .number()
-        .int()
-        .nonnegative()
-        .default(256 * 1024 * 1024),
+      freeBytesMin: nonNegative.default(256 * 1024 * 1024),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .optional(),
@@ -252,7 +244,7 @@ export const settingsSchema = z.strictObject({
        */
       shadow: z.enum(['auto', 'require', 'prefer', 'off']).default('auto'),
       /** A gateway that is cut off from all others resumes delivering copied messages after this long. */
-      selfFenceGraceMs: z.number().int().nonnegative().default(60_000),
+      selfFenceGraceMs: nonNegative.default(60_000),
     })
     .prefault({}),
   fetch: z
@@ -273,7 +265,7 @@ export const settingsSchema = z.strictObject({
   validate: z
     .strictObject({
       /** An OCSP responder for the internal network. Off if absent. */
-      ocsp: z.strictObject({ address: z.string().default('127.0.0.1'), port: port.default(2560) }).optional(),
+      ocsp: z.strictObject({ address: listenAddress, port: port.default(2560) }).optional(),
       /** A folder of CRL files, for CAs that cannot be reached. */
       listsFolder: filePath.optional(),
     })

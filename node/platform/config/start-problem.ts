@@ -5,6 +5,7 @@ import type { Settings } from './settings.ts';
 import { readWrittenText } from './written-text.ts';
 
 type Path = readonly (string | number)[];
+type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };
 
 /** Returns `sealgate.yaml:12: web.port`, or only the name if the line is unknown. */
 export function settingPlace({ file }: Settings, path: Path): string {
@@ -25,12 +26,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 /** Returns null unless the error is a failure to open a configured port. */
 export function portProblem(error: unknown, settings: Settings): string | null {
-  const {
-    syscall,
-    code = '',
-    address = '',
-    port,
-  } = error as NodeJS.ErrnoException & { address?: string; port?: number };
+  const { syscall, code = '', address = '', port } = error as ListenError;
   const advice = ADVICE[code];
   const isPort = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
   if (!isPort || advice === undefined || port === undefined) return null;
@@ -38,23 +34,12 @@ export function portProblem(error: unknown, settings: Settings): string | null {
   return path ? `${settingPlace(settings, path)}: ${bracketed(address)}:${port} ${advice}` : null;
 }
 
-function portsOf({
-  receive,
-  web,
-  portal,
-  webmail,
-  publish,
-  validate,
-  cluster,
-  mailboxPort,
-}: Settings): [Path, number | undefined][] {
-  const { submission } = receive;
-  const numberOf = (port: number | 'none' | undefined): number | undefined =>
-    port === 'none' ? undefined : port;
+function portsOf(settings: Settings): [Path, number | 'none' | undefined][] {
+  const { receive, web, portal, webmail, publish, validate, cluster, mailboxPort } = settings;
   return [
     ...receive.listeners.map(({ port }, i): [Path, number] => [['receive', 'listeners', i, 'port'], port]),
-    [['receive', 'submission', 'port'], numberOf(submission?.port)],
-    [['receive', 'submission', 'tlsPort'], numberOf(submission?.tlsPort)],
+    [['receive', 'submission', 'port'], receive.submission?.port],
+    [['receive', 'submission', 'tlsPort'], receive.submission?.tlsPort],
     [['web', 'port'], web.port],
     [['web', 'crl', 'port'], web.crl?.port],
     [['portal', 'port'], portal?.port],

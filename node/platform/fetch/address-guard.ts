@@ -5,7 +5,8 @@
  * The check applies to the resolved address, so a name that points to an internal host does not get around it. The
  * ranges are the special-purpose registries of RFC 6890 and its updates.
  */
-import { BlockList, isIP } from 'node:net';
+import { type BlockList, isIP } from 'node:net';
+import { blockListOf } from '#node/platform/auth/peer-list.ts';
 
 const REFUSED_V4 = [
   '0.0.0.0/8',
@@ -28,18 +29,9 @@ const REFUSED_V4 = [
 const GLOBAL_V6 = '2000::/3';
 const REFUSED_V6 = ['2001::/32', '2001:db8::/32', '2002::/16', '3fff::/20'];
 
-function listOf(ranges: readonly string[], family: 'ipv4' | 'ipv6'): BlockList {
-  const list = new BlockList();
-  for (const range of ranges) {
-    const [net = '', bits] = range.split('/');
-    list.addSubnet(net, Number(bits), family);
-  }
-  return list;
-}
-
-const refusedV4 = listOf(REFUSED_V4, 'ipv4');
-const globalV6 = listOf([GLOBAL_V6], 'ipv6');
-const refusedV6 = listOf(REFUSED_V6, 'ipv6');
+const refusedV4 = blockListOf(REFUSED_V4);
+const globalV6 = blockListOf([GLOBAL_V6]);
+const refusedV6 = blockListOf(REFUSED_V6);
 
 /** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
 export function mayConnect(address: string, allowed: BlockList | null): boolean {
@@ -52,12 +44,5 @@ export function mayConnect(address: string, allowed: BlockList | null): boolean 
 
 /** Throws if one of the CIDR ranges is invalid. */
 export function allowedRanges(ranges: readonly string[]): BlockList | null {
-  if (ranges.length === 0) return null;
-  const list = new BlockList();
-  for (const range of ranges) {
-    const [net = '', bits] = range.split('/');
-    const family = isIP(net) === 6 ? 'ipv6' : 'ipv4';
-    list.addSubnet(net, Number(bits ?? (family === 'ipv6' ? 128 : 32)), family);
-  }
-  return list;
+  return ranges.length === 0 ? null : blockListOf(ranges);
 }

@@ -8,6 +8,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
+import { bracketed } from '#node/platform/config/bracketed.ts';
 import { bounded } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
 import type { RecordsQuery, RecordsResult } from './port.ts';
@@ -71,6 +72,6 @@ async function resolverAt(server: Server | null): Promise<Resolver> {
   const resolver = new Resolver({ timeout: TRY_MS, tries: TRIES });
   if (!server) return resolver;
   const address = isIP(server.host) ? server.host : (await lookup(server.host)).address;
-  resolver.setServers([isIP(address) === 6 ? `[${address}]:${server.port}` : `${address}:${server.port}`]);
+  resolver.setServers([`${bracketed(address)}:${server.port}`]);
   return resolver;
 }

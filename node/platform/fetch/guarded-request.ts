@@ -64,13 +64,8 @@ export function guardedExchange(
     const headers = Object.fromEntries(
       Object.entries(response.headersDistinct).map(([name, values]) => [name, values ?? []]),
     );
-    return {
-      kind: 'ok',
-      status: response.statusCode ?? 0,
-      headers,
-      bytes: result.bytes,
-      ...retryOf(response),
-    };
+    const status = response.statusCode ?? 0;
+    return { kind: 'ok', status, headers, bytes: result.bytes, ...retryOf(response) };
   });
 }
 

@@ -14,7 +14,7 @@ import { NoResponse } from './bounded.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
 import { lookupAmong, type MayConnect, Refused, refuseUnless } from './guarded-lookup.ts';
-import type { Redirects } from './port.ts';
+import type { ExchangeRequest, Redirects } from './port.ts';
 import { chooseProxy, type Names, systemNames } from './proxy-guard.ts';
 import { tlsOptions } from './trust-options.ts';
 
@@ -75,12 +75,8 @@ const isUpgrade = (from: URL, to: URL): boolean =>
 
 const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
 
-export interface HttpRequest extends Hop {
+export interface HttpRequest extends Hop, Pick<ExchangeRequest, 'trust' | 'alsoTrust'> {
   readonly redirects: Redirects;
-  /** PEM: the only CAs to trust, instead of the built-in ones. */
-  readonly trust?: string | undefined;
-  /** PEM: CAs to trust in addition to the built-in ones. Ignored if `trust` is set. */
-  readonly alsoTrust?: string | undefined;
   /** The idle timeout, which also applies while the body is read. */
   readonly silenceMs: number;
   readonly signal: AbortSignal;

@@ -71,12 +71,8 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
       const own = (groups.get(numberOf(entry)) ?? []).filter(
         ({ dn }) => !dn.startsWith(`cn=${textOf(entry, 'uid')},`),
       );
-      return own.length === 0
-        ? entry
-        : inGroups(
-            entry,
-            own.map(({ dn }) => Buffer.from(dn)),
-          );
+      const names = own.map(({ dn }) => Buffer.from(dn));
+      return names.length === 0 ? entry : inGroups(entry, names);
     }),
   };
 }

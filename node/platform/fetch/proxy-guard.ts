@@ -10,6 +10,7 @@ import { exceptedDomain } from '#node/platform/config/proxy-settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { allowedRanges } from './address-guard.ts';
 import { type MayConnect, Refused } from './guarded-lookup.ts';
+import { within } from './within.ts';
 
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
 const INTERNAL_NAME =
@@ -63,11 +64,7 @@ export async function chooseProxy(
 }
 
 /** The records, or the error code. */
-function withTimeout(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, LOOKUP_MS, 'ETIMEOUT');
-    records
-      .then(resolve, (error: NodeJS.ErrnoException) => resolve(error.code ?? 'EFAIL'))
-      .finally(() => clearTimeout(timer));
-  });
+async function withTimeout(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
+  const result = records.catch((error: NodeJS.ErrnoException) => error.code ?? 'EFAIL');
+  return (await within(LOOKUP_MS, result)) ?? 'ETIMEOUT';
 }

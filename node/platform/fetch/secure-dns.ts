@@ -30,11 +30,17 @@ export class DnsFault extends Error {
 
 const DNS_PORT = 53;
 
+/** Parses `host` or `host:port`. */
+export function parseResolver(text: string): Resolver | null {
+  const parsed = parseHost(text);
+  return parsed && { host: parsed.host, port: parsed.port ?? DNS_PORT };
+}
+
 /** Returns null if DANE is disabled or no validating resolver is configured. */
 export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
   const named = send.resolver ?? fetch.resolver ?? 'none';
-  const resolver = named === 'none' ? null : parseHost(named);
-  return resolver && secureDns({ host: resolver.host, port: resolver.port ?? DNS_PORT });
+  const resolver = named === 'none' ? null : parseResolver(named);
+  return resolver && secureDns(resolver);
 }
 
 /** Uses the system resolver, so no answer is secure. */
@@ -52,12 +58,9 @@ export function secureDns(resolver: Resolver): SecureDns {
     pool({ name, type, flags }, TIMEOUT_MS);
 
   return async (name, type) => {
-    let packet: Packet;
-    try {
-      packet = await query(name, type, AUTHENTIC_DATA);
-    } catch (error) {
-      throw new DnsFault(`the resolver does not answer about ${name}: ${(error as Error).message}`);
-    }
+    const packet = await query(name, type, AUTHENTIC_DATA).catch((error: Error) => {
+      throw new DnsFault(`the resolver does not answer about ${name}: ${error.message}`);
+    });
     const rcode = rcodeOf(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
       // If the query succeeds with checking disabled, the records exist but their signatures are bogus.

@@ -1,6 +1,6 @@
 /** The `fetch` process, the only one that connects to untrusted addresses. It holds no keys. */
 import { z } from 'zod';
-import { parseHost } from '#node/platform/config/written-settings.ts';
+import { positive } from '#node/platform/config/setting-schemas.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { allowedRanges } from './address-guard.ts';
@@ -11,9 +11,8 @@ import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsResult, type ExchangeResult, REDIRECTS, type SecureResult } from './port.ts';
 import { retryHolds } from './retry-after.ts';
-import { insecureDns, secureDnsOf } from './secure-dns.ts';
+import { insecureDns, parseResolver, secureDnsOf } from './secure-dns.ts';
 
-const DNS_PORT = 53;
 const TRANSFER_MS_MAX = 3_600_000; // A 50 MB CRL at 14 kB/s.
 const BODY_BYTES_MAX = 65_536; // Enough for ACME orders and certificate requests.
 const ENTRIES_MAX = 200_000; // All users of a large company.
@@ -21,13 +20,9 @@ const ENTRIES_MAX = 200_000; // All users of a large company.
 const CHANGES_MAX = 1000; // Entries changed per request.
 
 const limits = z.strictObject({
-  timeoutMs: z.number().int().positive().max(TRANSFER_MS_MAX),
-  silenceMs: z.number().int().positive().max(TRANSFER_MS_MAX).optional(),
-  bytesMax: z
-    .number()
-    .int()
-    .positive()
-    .max(64 * 1024 * 1024), // The largest public CRLs are below 50 MB.
+  timeoutMs: positive.max(TRANSFER_MS_MAX),
+  silenceMs: positive.max(TRANSFER_MS_MAX).optional(),
+  bytesMax: positive.max(64 * 1024 * 1024), // The largest public CRLs are below 50 MB.
 });
 const url = z.string().max(2048); // Real certificates contain no longer URLs.
 const pem = z
@@ -78,7 +73,7 @@ const directoryRequest = directoryServer.extend({
   scope: z.enum(['base', 'one', 'sub']),
   filter: z.string().max(4000),
   attributes: z.array(z.string().max(100)).max(200),
-  entriesMax: z.number().int().positive().max(ENTRIES_MAX),
+  entriesMax: positive.max(ENTRIES_MAX),
   inPages: z.boolean().optional(),
   follow: z.array(z.string().max(300)).max(100).optional(),
 });
@@ -100,7 +95,7 @@ const changesRequest = directoryServer.extend({
 const dnsRequest = z.strictObject({
   name: z.string().max(253),
   type: z.number().int().min(1).max(65_535),
-  timeoutMs: z.number().int().positive().max(60_000),
+  timeoutMs: positive.max(60_000),
 });
 
 const recordsRequest = dnsRequest.extend({
@@ -115,8 +110,8 @@ const secureRequest = z.strictObject({
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const allowed = allowedRanges(settings.fetch.allowPrivate);
-  const resolver = parseHost(settings.fetch.resolver ?? '');
-  const records = dnsRecords(resolver && { host: resolver.host, port: resolver.port ?? DNS_PORT });
+  const resolver = parseResolver(settings.fetch.resolver ?? '');
+  const records = dnsRecords(resolver);
   const dns = secureDnsOf(settings) ?? insecureDns;
   const withRetryAfter = retryHolds(Date.now);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
@@ -151,7 +146,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       },
       askDns: async (params: unknown): Promise<DnsResult> => {
         const request = dnsRequest.parse(params);
-        if (resolver) return queryDns(request, { host: resolver.host, port: resolver.port ?? DNS_PORT });
+        if (resolver) return queryDns(request, resolver);
         if (request.type === TXT) return querySystemTxt(request);
         return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
       },

@@ -5,10 +5,10 @@
  * tries again. After a failed sync all later appends reject, because a later successful sync would prove nothing.
  */
 
-import { readFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { FILE_MODE } from './modes.ts';
+import { readTextIfExists } from './read-if-exists.ts';
 import { syncFolder } from './sync-folder.ts';
 
 export class SyncedLines {
@@ -25,13 +25,7 @@ export class SyncedLines {
 
   /** Parses the complete lines, skipping corrupt ones. */
   read(): unknown[] {
-    let text: string;
-    try {
-      text = readFileSync(this.#path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw error;
-    }
+    const text = readTextIfExists(this.#path) ?? '';
     return text
       .slice(0, text.lastIndexOf('\n') + 1)
       .split('\n')

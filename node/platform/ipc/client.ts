@@ -127,24 +127,16 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   return {
     call: <T>(method: string, params: unknown) =>
       new Promise<T>((resolve, reject) => {
-        send(method, params, { resolve: resolve as (v: unknown) => void, reject });
+        send(method, params, { resolve, reject });
       }),
     stream<T>(method: string, params: unknown, onItem: (item: T) => Promise<void> | void) {
-      let id = 0;
-      let end: () => void = () => {};
-      const done = new Promise<void>((resolve, reject) => {
-        end = resolve;
-        id = send(method, params, {
-          resolve: () => resolve(),
-          reject,
-          item: onItem as (v: unknown) => Promise<void> | void,
-        });
-      });
+      const { promise: done, resolve, reject } = Promise.withResolvers<void>();
+      const id = send(method, params, { resolve: () => resolve(), reject, item: onItem });
       return {
         done,
         stop() {
           if (pending.delete(id)) socket?.write(encodeFrame({ id, stop: true }));
-          end();
+          resolve();
         },
       };
     },

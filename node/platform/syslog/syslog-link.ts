@@ -89,9 +89,9 @@ async function secureSocket(host: string, port: number, { logs }: Sender): Promi
   });
 }
 
-async function withTimeout(stream: Writable, work: Promise<unknown>): Promise<void> {
+function withTimeout<T>(stream: Writable, work: Promise<T>): Promise<T> {
   const timer = setTimeout(() => stream.destroy(new Error('the server is not accepting data')), WAIT_MS);
-  await work.finally(() => clearTimeout(timer));
+  return work.finally(() => clearTimeout(timer));
 }
 
 function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer[]): SyslogLink {
@@ -100,20 +100,12 @@ function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer
     failure ??= error;
   });
   async function finished(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
-    const error = await new Promise<Error | null | undefined>((resolve) => begin(resolve));
+    const error = await withTimeout(stream, new Promise<Error | null | undefined>(begin));
     if (error || stream.errored) throw failure ?? stream.errored ?? error;
   }
   return {
-    send: (messages) =>
-      withTimeout(
-        stream,
-        finished((done) => stream.write(Buffer.concat(messages.flatMap(framed)), done)),
-      ),
-    end: () =>
-      withTimeout(
-        stream,
-        finished((done) => stream.end(done)),
-      ),
+    send: (messages) => finished((done) => stream.write(Buffer.concat(messages.flatMap(framed)), done)),
+    end: () => finished((done) => stream.end(done)),
     destroy: () => void stream.destroy(),
   };
 }
