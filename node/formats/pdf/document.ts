@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { isTransposed, type PdfImage } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
+import { memoised } from './memoised.ts';
 import { DocumentFont } from './text/document-font.ts';
 import type { Typeface } from './text/typeface.ts';
 import { type DocumentFacts, metadataXml } from './write/metadata.ts';
@@ -41,21 +42,13 @@ export class PdfDocument implements Resources {
   }
 
   fontFor(face: Typeface): DocumentFont {
-    let font = this.#fonts.get(face);
-    if (font === undefined) {
-      font = new DocumentFont(face, `F${this.#fonts.size + 1}`, this.#file.reserve());
-      this.#fonts.set(face, font);
-    }
-    return font;
+    const resource = `F${this.#fonts.size + 1}`;
+    return memoised(this.#fonts, face, () => new DocumentFont(face, resource, this.#file.reserve()));
   }
 
   imageFor(image: PdfImage): { resource: string; ref: PdfRef } {
-    let known = this.#images.get(image);
-    if (known === undefined) {
-      known = { resource: `I${this.#images.size + 1}`, ref: this.#writeImage(image) };
-      this.#images.set(image, known);
-    }
-    return known;
+    const resource = `I${this.#images.size + 1}`;
+    return memoised(this.#images, image, () => ({ resource, ref: this.#writeImage(image) }));
   }
 
   /** Adds a form XObject, to be drawn with `Painter.form`. `box` is in the form's own coordinates. */

@@ -15,15 +15,11 @@ import type {
 import type { PdfDocument } from './document.ts';
 import { contentHeight, contentWidth, PAGES_MAX, type PageFormat } from './layout/page-flow.ts';
 import type { PdfFile } from './write/pdf-file.ts';
-import type { StructureNode, Tag, TaggedForm } from './write/structure.ts';
+import { CONTENT_TAGS, type StructureNode, type Tag, type TaggedForm } from './write/structure.ts';
 import { name, type PdfDictionary, PdfNumeral, type PdfRef, type PdfValue } from './write/values.ts';
 
-/** The tags that screen readers understand. Any other is treated as a group. */
-const TAGS: ReadonlySet<string> = new Set<Tag>([
-  ...(['Document', 'Part', 'Sect', 'Div', 'Aside', 'BlockQuote', 'P', 'Span'] as const),
-  ...(['H1', 'H2', 'H3', 'H4', 'H5', 'H6', 'L', 'LI', 'Lbl', 'LBody'] as const),
-  ...(['Table', 'TR', 'TH', 'TD', 'Caption', 'Code', 'Figure'] as const),
-]);
+/** Any other tag is treated as a group. */
+const TAGS: ReadonlySet<string> = new Set(CONTENT_TAGS);
 
 /** How far table borders may extend beyond the content area, in points. */
 const OVERHANG = 1.5;
@@ -39,12 +35,14 @@ export interface ImportPlacement {
   readonly firstY: number | null;
 }
 
+type PlacedForm = TaggedForm & { readonly page: number };
+
 /** Returns false if some pages were omitted. */
 export function importPages(foreign: ForeignPages, placement: ImportPlacement): boolean {
   const { document, format, node, scale, firstY } = placement;
   const refs = writeObjects(foreign, placement.file);
   const pagesLeft = Math.max(1, PAGES_MAX - document.flow.painters.length);
-  const forms: (TaggedForm & { readonly page: number })[] = [];
+  const forms: PlacedForm[] = [];
   for (const [i, page] of foreign.pages.slice(0, pagesLeft).entries()) {
     const painter = i === 0 && firstY !== null ? document.flow.painters.at(-1)! : document.flow.startPage();
     const resources = placement.file.add(pdfValue(page.resources, refs));
@@ -62,11 +60,7 @@ export function importPages(foreign: ForeignPages, placement: ImportPlacement): 
   return foreign.pages.length <= pagesLeft;
 }
 
-function addNode(
-  parent: StructureNode,
-  foreign: ForeignNode,
-  forms: readonly (TaggedForm & { readonly page: number })[],
-): void {
+function addNode(parent: StructureNode, foreign: ForeignNode, forms: readonly PlacedForm[]): void {
   // The message is nested in our document, below its subject.
   const isGroup = foreign.tag === 'Document' || !TAGS.has(foreign.tag);
   const node = isGroup && foreign.alt === null ? parent : parent.add(isGroup ? 'Div' : tagOf(foreign.tag));
@@ -77,11 +71,7 @@ function addNode(
   }
 }
 
-function addMark(
-  node: StructureNode,
-  { page, mark }: ForeignMark,
-  forms: readonly (TaggedForm & { readonly page: number })[],
-): void {
+function addMark(node: StructureNode, { page, mark }: ForeignMark, forms: readonly PlacedForm[]): void {
   const form = forms[page];
   if (form !== undefined) node.kids.push({ page: form.page, mark, form });
 }

@@ -19,6 +19,7 @@ import { invitationRows } from './invitation.ts';
 import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
 import { MailPictures } from './mail-pictures.ts';
 import { headingTable } from './template-pages.ts';
+import { gap } from './text/model.ts';
 
 const TAB_COLUMNS = 8;
 const PARAGRAPH_GAP = 8;
@@ -38,10 +39,7 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
     if (lines[i]!.depth > depth) {
       while (end < lines.length && lines[end]!.depth > depth) end += 1;
       const children = blocksOf(lines.slice(i, end), depth + 1, { ...style, colour: GREY });
-      blocks.push(
-        { kind: 'gap', height: PARAGRAPH_GAP },
-        { kind: 'box', tag: 'BlockQuote', style: QUOTE_BOX, children },
-      );
+      blocks.push(gap(PARAGRAPH_GAP), { kind: 'box', tag: 'BlockQuote', style: QUOTE_BOX, children });
     } else if (lines[i]!.text.trim() === '') {
       end = i + 1;
     } else {
@@ -50,7 +48,7 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
         .slice(i, end)
         .map((line) => withoutTabs(line.text.trimEnd()))
         .join('\n');
-      blocks.push({ kind: 'gap', height: PARAGRAPH_GAP }, paragraph([textRun(text, style)]));
+      blocks.push(gap(PARAGRAPH_GAP), paragraph([textRun(text, style)]));
     }
     i = end;
   }
@@ -148,10 +146,7 @@ class BodyWriter {
     const image = this.pictures.ofPart(entity);
     if (image === null) return [];
     const size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
-    return [
-      { kind: 'gap', height: PART_GAP },
-      { kind: 'picture', image, ...size, alt: fileNameOf(entity), place: 'left' },
-    ];
+    return [gap(PART_GAP), { kind: 'picture', image, ...size, alt: fileNameOf(entity), place: 'left' }];
   }
 
   #invitation(entity: MimeEntity): Block[] {
@@ -159,10 +154,7 @@ class BodyWriter {
     const rows = invitationRows(textOf(this.#octets, entity).text, language, labels);
     if (rows.length === 0) return [];
     const style = { ...PLAIN_BOX, padding: ALL_SIDES(8), background: PALE };
-    return [
-      { kind: 'box', tag: 'Sect', style, children: [headingTable(rows)] },
-      { kind: 'gap', height: PART_GAP },
-    ];
+    return [{ kind: 'box', tag: 'Sect', style, children: [headingTable(rows)] }, gap(PART_GAP)];
   }
 
   /** A forwarded message's heading and text below a rule, as in a mail client. */
@@ -170,14 +162,14 @@ class BodyWriter {
     const { language, labels } = this.#style;
     const title = { ...BODY, sizePt: 13.5, bold: true };
     return [
-      { kind: 'gap', height: 2 * PART_GAP },
+      gap(2 * PART_GAP),
       { kind: 'rule', colour: LIGHT, width: 1 },
-      { kind: 'gap', height: PART_GAP },
+      gap(PART_GAP),
       paragraph([textRun(labels.forwarded, { ...BODY, sizePt: 9.5, colour: GREY })]),
       paragraph([textRun(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
-      { kind: 'gap', height: 4 },
+      gap(4),
       headingTable(forwardedRows(content, language, labels)),
-      { kind: 'gap', height: PART_GAP },
+      gap(PART_GAP),
       ...this.blocksOf(content),
     ];
   }
@@ -192,11 +184,11 @@ export function linkList(targets: readonly string[], labels: PdfLabels): Block[]
     children: [paragraph([textRun(target, style)], { tag: 'LBody' })],
   }));
   return [
-    { kind: 'gap', height: 18 },
+    gap(18),
     { kind: 'rule', colour: LIGHT, width: 0.75 },
-    { kind: 'gap', height: 6 },
+    gap(6),
     paragraph([textRun(labels.links, { ...style, bold: true })]),
-    { kind: 'gap', height: 3 },
+    gap(3),
     { kind: 'list', indent: 28, items, direction: 'ltr' },
   ];
 }

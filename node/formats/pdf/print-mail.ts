@@ -26,6 +26,7 @@ import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
 import { PICTURES_MAX, PICTURES_OCTETS_MAX, pictureOctets } from './mail-pictures.ts';
 import { headingRoom, makePdf } from './make-pdf.ts';
+import { memoised } from './memoised.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 
@@ -46,14 +47,10 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
 
   function printOnce(request: PdfRequest, printable: PrintableBody, headRoom: number): Promise<PrintResult> {
     const { entity, template, language } = request;
-    const known = printed.get(entity) ?? new Map<string, Promise<PrintResult>>();
-    printed.set(entity, known);
+    const known = memoised(printed, entity, () => new Map<string, Promise<PrintResult>>());
     const key = `${template.page} ${language} ${headRoom}`;
-    const { width, height, margin } = PAGE_FORMATS[template.page];
     const { html, pictures } = printable;
-    const job = known.get(key) ?? print({ html, pictures, page: { width, height, margin }, headRoom });
-    known.set(key, job);
-    return job;
+    return memoised(known, key, () => print({ html, pictures, page: PAGE_FORMATS[template.page], headRoom }));
   }
 
   return async (request) => {
@@ -143,12 +140,7 @@ class PagePictures {
   }
 
   addressOfPart(entity: MimeEntity): string | null {
-    let address = this.#known.get(entity);
-    if (address === undefined) {
-      address = this.#take(entity);
-      this.#known.set(entity, address);
-    }
-    return address;
+    return memoised(this.#known, entity, () => this.#take(entity));
   }
 
   #take(entity: MimeEntity): string | null {

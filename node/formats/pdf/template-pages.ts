@@ -15,10 +15,11 @@ import type { PdfDocument } from './document.ts';
 import { readImage } from './image/read-image.ts';
 import { contentWidth, type PageFormat } from './layout/page-flow.ts';
 import type { Painter } from './layout/painter.ts';
-import { fillLines, prepareParagraph } from './layout/paragraph.ts';
+import { fillLines, type Line, prepareParagraph } from './layout/paragraph.ts';
 import { gapStrip, heightOf, type LayoutContext, type Strip } from './layout/strip.ts';
 import { BODY, colourOf, GREY, LIGHT, paragraph, textRun } from './layout/styles.ts';
 import type { PdfButton } from './port.ts';
+import { gap, type TextStyle } from './text/model.ts';
 import { StructureNode } from './write/structure.ts';
 
 const LOGO_WIDTH_MAX = 170;
@@ -35,8 +36,6 @@ export interface OwnPages {
   readonly labels: PdfLabels;
   readonly values: TextValues;
 }
-
-const gap = (height: number): Block => ({ kind: 'gap', height });
 
 /** `isOwnCopy`: the reader wrote the message, so no reply is expected. */
 export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = false): void {
@@ -148,25 +147,18 @@ export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
 /** Draws the footer and page number on every page, once the page count is known. */
 export function drawFooters({ document, context, format, template, labels, values }: OwnPages): void {
   const { painters } = document.flow;
+  const { margin } = format;
   const style = { ...BODY, sizePt: FOOTER_SIZE, colour: GREY };
-  const y = format.height - format.margin.bottom + 16;
-  const left = fillText(template.texts.footer, values);
+  const y = format.height - margin.bottom + 16;
+  const footer = fillText(template.texts.footer, values);
   painters.forEach((painter, i) => {
-    const number = `${labels.page} ${i + 1} / ${painters.length}`;
+    const number = firstLine(context, `${labels.page} ${i + 1} / ${painters.length}`, style, 200);
+    const width = number?.width ?? 0;
+    const text = firstLine(context, footer, style, contentWidth(format) - width - 12);
     painter.artifact(() => {
-      painter.rectangle(format.margin.left, y - 6, contentWidth(format), 0.5, LIGHT);
-      const width = drawLine(
-        painter,
-        context,
-        number,
-        style,
-        'right',
-        format.width - format.margin.right,
-        y,
-        200,
-      );
-      const maxWidth = contentWidth(format) - width - 12;
-      drawLine(painter, context, left, style, 'left', format.margin.left, y, maxWidth);
+      painter.rectangle(margin.left, y - 6, contentWidth(format), 0.5, LIGHT);
+      if (number) drawLine(painter, number, format.width - margin.right - width, y);
+      if (text) drawLine(painter, text, margin.left, y);
     });
   });
 }
@@ -231,11 +223,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
 function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address: string): Strip {
   const { document, context, template, format } = pages;
   const style = { ...BODY, sizePt: 14, bold: true, colour: WHITE };
-  const line = fillLines(
-    prepareParagraph(paragraph([textRun(text, style)]), context.typefaces),
-    contentWidth(format) - 40,
-    context.typefaces,
-  )[0];
+  const line = firstLine(context, text, style, contentWidth(format) - 40);
   const width = Math.min(contentWidth(format), (line?.width ?? 0) + 56);
   const link = node.add('Link');
   link.alt = text;
@@ -246,37 +234,26 @@ function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address
         painter.roundedRectangle(x, y, width, BUTTON_HEIGHT, 8, colourOf(template.accent)),
       );
       painter.tagged(link, () => {
-        for (const { x: dx, part } of line?.parts ?? []) {
-          const left = x + (width - line!.width) / 2;
-          if (part.kind === 'glyphs')
-            painter.glyphs(part, left + dx, y + (BUTTON_HEIGHT - line!.height) / 2 + line!.baseline);
-        }
+        if (line)
+          drawLine(painter, line, x + (width - line.width) / 2, y + (BUTTON_HEIGHT - line.height) / 2);
       });
       document.link(link, { x, y, width, height: BUTTON_HEIGHT }, address, text);
     },
   };
 }
 
-/** Draws one line of text, truncated to fit, and returns its width. */
-function drawLine(
-  painter: Painter,
+/** As much of the text as fits on one line. */
+function firstLine(
   { typefaces }: LayoutContext,
   text: string,
-  style: typeof BODY,
-  side: 'left' | 'right',
-  x: number,
-  y: number,
-  maxWidth: number,
-): number {
-  const line = fillLines(
-    prepareParagraph(paragraph([textRun(text, style)]), typefaces),
-    maxWidth,
-    typefaces,
-  )[0];
-  if (line === undefined) return 0;
-  const left = side === 'left' ? x : x - line.width;
+  style: TextStyle,
+  width: number,
+): Line | undefined {
+  return fillLines(prepareParagraph(paragraph([textRun(text, style)]), typefaces), width, typefaces)[0];
+}
+
+function drawLine(painter: Painter, line: Line, x: number, y: number): void {
   for (const { x: dx, part } of line.parts) {
-    if (part.kind === 'glyphs') painter.glyphs(part, left + dx, y + line.baseline);
+    if (part.kind === 'glyphs') painter.glyphs(part, x + dx, y + line.baseline);
   }
-  return line.width;
 }

@@ -1,4 +1,6 @@
 /** The mail pipeline's interface to the `render` process, which prints HTML onto pages. */
+
+import type { PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
 import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
 
 export interface PrintPicture {
@@ -12,17 +14,7 @@ export interface PrintRequest {
   /** The body content, which may include its own `body` element. */
   readonly html: string;
   readonly pictures: readonly PrintPicture[];
-  /** In points. */
-  readonly page: {
-    readonly width: number;
-    readonly height: number;
-    readonly margin: {
-      readonly top: number;
-      readonly right: number;
-      readonly bottom: number;
-      readonly left: number;
-    };
-  };
+  readonly page: PageFormat;
   /** The space to leave at the top of the first page, in points. */
   readonly headRoom: number;
 }

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { ipcServer } from '#node/platform/ipc/server.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { detectConfinement, printOnce } from './chromium.ts';
 import type { PrintRequest, PrintResult } from './port.ts';
@@ -54,23 +55,19 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     else log.warn(facts, 'Chromium prints without its own sandbox');
     return false;
   })();
-  let running = 0;
-  const waiting: (() => void)[] = [];
+  const withBrowser = concurrencyLimit(BROWSERS_MAX);
+  let pending = 0;
 
   async function print(params: unknown): Promise<PrintResult> {
     const request = requestSchema.parse(params);
     const sandbox = await sandboxed;
-    if (running >= BROWSERS_MAX) {
-      if (waiting.length >= WAITING_MAX)
-        return { kind: 'failed', why: 'too many messages waiting for the browser' };
-      await new Promise<void>((resolve) => waiting.push(resolve));
-    }
-    running += 1;
+    if (pending >= BROWSERS_MAX + WAITING_MAX)
+      return { kind: 'failed', why: 'too many messages waiting for the browser' };
+    pending += 1;
     try {
-      return await printOnce(request, render!, confinement, sandbox);
+      return await withBrowser(() => printOnce(request, render!, confinement, sandbox));
     } finally {
-      running -= 1;
-      waiting.shift()?.();
+      pending -= 1;
     }
   }
 

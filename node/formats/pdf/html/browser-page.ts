@@ -3,7 +3,7 @@
  * images and numbers the links. The browser's own restrictions block the rest (node/formats/render/print-page.ts).
  */
 
-import { Parser } from 'htmlparser2';
+import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
 import { pictureSides } from './image-dimensions.ts';
 import type { LinkNotes } from './link-notes.ts';
 import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts.ts';
@@ -16,10 +16,6 @@ export interface BrowserPagePorts {
   readonly pictureNotShown: string;
 }
 
-/** As in html-tree.ts. */
-const ELEMENTS_MAX = 40_000;
-const TEXT_CHARS_MAX = 600_000;
-const PIECE_CHARS = 65_536;
 const LINK_TEXT_CHARS_MAX = 2_000;
 /** In points; used only to resolve em units. */
 const EM = 12;
@@ -40,18 +36,7 @@ const ATTRIBUTE_NAME = /^[a-z_][a-z0-9_:.-]{0,60}$/;
 
 export function browserPage(html: string, ports: BrowserPagePorts): { html: string; isCut: boolean } {
   const writer = new PageWriter(ports);
-  const parser = new Parser(
-    {
-      onopentag: (tag, attributes) => writer.open(tag, attributes),
-      ontext: (text) => writer.text(text),
-      onclosetag: (tag) => writer.close(tag),
-    },
-    { decodeEntities: true },
-  );
-  for (let at = 0; at < html.length && !writer.isCut; at += PIECE_CHARS) {
-    parser.write(html.slice(at, at + PIECE_CHARS));
-  }
-  if (!writer.isCut) parser.end();
+  parseHtml(html, writer);
   return { html: writer.out.join(''), isCut: writer.isCut };
 }
 
@@ -187,6 +172,3 @@ function pictureStyle(attributes: Readonly<Record<string, string>>): string {
     '',
   );
 }
-
-const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

@@ -6,7 +6,7 @@
 
 import { LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import type { Colour, Direction, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
-import { type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
+import { type ComputedStyle, NOT_INHERITED } from './computed-style.ts';
 import type { Declarations } from './css-rules.ts';
 import { cssColour, cssLength, cssWidth } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
@@ -52,19 +52,7 @@ class StyleBuilder {
   readonly #parentSize: number;
 
   constructor(parent: ComputedStyle, tag: string) {
-    const { align, direction, lineHeight, keepsSpace, keepsTogether, symbolFont, transform, marker } = parent;
-    const { behind, isHidden, isTiny, placesBlocks } = parent;
-    const inherited = {
-      align,
-      direction,
-      lineHeight,
-      keepsSpace,
-      keepsTogether,
-      symbolFont,
-      transform,
-      marker,
-    };
-    this.#style = { ...ROOT_STYLE, ...inherited, behind, isHidden, isTiny, placesBlocks };
+    this.#style = { ...parent, ...NOT_INHERITED };
     // HTML Standard §15.3.10: a table does not inherit text alignment.
     if (tag === 'table') this.#style.align = 'start';
     this.#text = BACKGROUND_ENDS.test(tag) ? { ...parent.text, background: null } : { ...parent.text };

@@ -42,6 +42,19 @@ export interface ComputedStyle {
   readonly collapses: boolean;
 }
 
+/** The initial values of the properties that an element does not inherit from its parent. */
+export const NOT_INHERITED = {
+  display: null,
+  margin: ALL_SIDES(null),
+  isCentred: false,
+  padding: ALL_SIDES(null),
+  border: ALL_SIDES(null),
+  background: null,
+  width: null,
+  verticalAlign: '',
+  collapses: false,
+} satisfies Partial<ComputedStyle>;
+
 export const ROOT_STYLE: ComputedStyle = {
   text: BODY,
   align: 'start',
@@ -55,32 +68,26 @@ export const ROOT_STYLE: ComputedStyle = {
   behind: [1, 1, 1],
   isHidden: false,
   isTiny: false,
-  display: null,
-  margin: ALL_SIDES<number | null>(null),
   placesBlocks: 'left',
-  isCentred: false,
-  padding: ALL_SIDES<number | null>(null),
-  border: ALL_SIDES<Edge | null>(null),
-  background: null,
-  width: null,
-  verticalAlign: '',
-  collapses: false,
+  ...NOT_INHERITED,
 };
 
 /** The style of a block's box. The caller handles the top and bottom margins. */
 export function boxStyleOf(style: ComputedStyle): BoxStyle {
-  const zero = (sides: Sides<number | null>): Sides<number> => ({
-    top: sides.top ?? 0,
-    right: sides.right ?? 0,
-    bottom: sides.bottom ?? 0,
-    left: sides.left ?? 0,
-  });
   return {
-    margin: zero(style.margin),
-    padding: zero(style.padding),
+    margin: sidesOr(style.margin, 0),
+    padding: sidesOr(style.padding, 0),
     border: style.border,
     background: style.background,
     width: style.width,
     place: style.isCentred ? 'center' : 'left',
   };
 }
+
+/** Fills in the sides that are not specified. */
+export const sidesOr = (sides: Sides<number | null>, fallback: number): Sides<number> => ({
+  top: sides.top ?? fallback,
+  right: sides.right ?? fallback,
+  bottom: sides.bottom ?? fallback,
+  left: sides.left ?? fallback,
+});

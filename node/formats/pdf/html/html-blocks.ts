@@ -2,7 +2,7 @@
 import { isolated } from '#domain/kernel/text/bidi.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
-import { type Block, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { type Block, gap, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { computedStyle } from './cascade.ts';
 import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
 import { StyleSheet } from './css-rules.ts';
@@ -11,7 +11,7 @@ import { htmlTable } from './html-table.ts';
 import { type HtmlElement, htmlTree } from './html-tree.ts';
 import { InlineCollector } from './inline-collector.ts';
 import type { LinkNotes } from './link-notes.ts';
-import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './styled-blocks.ts';
+import { blockOf, boxed, mirrored, paragraphOf, spaced } from './styled-blocks.ts';
 
 // List markers (CSS Counter Styles 3 §6).
 

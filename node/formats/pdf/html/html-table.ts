@@ -1,6 +1,6 @@
 /** Converts HTML tables, both data tables and the layout tables of newsletters. */
 import { ALL_SIDES, type Block, type Cell, type Edge, type Table } from '#node/formats/pdf/text/model.ts';
-import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
+import { boxStyleOf, type ComputedStyle, sidesOr } from './computed-style.ts';
 import { POINTS_PER_PIXEL } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 
@@ -59,20 +59,13 @@ function cellsOf(row: FoundRow, table: HtmlElement, walk: TableWalk): Cell[] {
     if (style.display === 'none' || (child.tag !== 'td' && child.tag !== 'th')) continue;
     const own = boxStyleOf(style);
     const padding = pixels(table.attributes.cellpadding) ?? 0.75;
-    const sides = ALL_SIDES(Math.min(SPACING_MAX, padding));
     const hasEdges = (pixels(table.attributes.border) ?? 0) > 0;
-    const given = style.padding;
     cells.push({
       children: walk.childrenOf(child, style),
       style: {
         ...own,
         margin: ALL_SIDES(0),
-        padding: {
-          top: given.top ?? sides.top,
-          right: given.right ?? sides.right,
-          bottom: given.bottom ?? sides.bottom,
-          left: given.left ?? sides.left,
-        },
+        padding: sidesOr(style.padding, Math.min(SPACING_MAX, padding)),
         border:
           hasEdges && !Object.values(own.border).some(Boolean)
             ? ALL_SIDES<Edge | null>(GREY_EDGE)

@@ -20,9 +20,9 @@ export interface HtmlTree {
 }
 
 /** Newsletters have a few thousand, and a thread that quotes many of them ten times as many. */
-const ELEMENTS_MAX = 40_000;
+export const ELEMENTS_MAX = 40_000;
 /** Three hundred pages. */
-const TEXT_CHARS_MAX = 600_000;
+export const TEXT_CHARS_MAX = 600_000;
 /** Deeper content is flattened into the element at this depth. Real messages reach 60. */
 const DEPTH_MAX = 100;
 const SHEET_CHARS_MAX = 200_000;
@@ -37,23 +37,38 @@ const DROPPED = new Set(
 
 export function htmlTree(html: string): HtmlTree {
   const builder = new TreeBuilder();
-  const parser = new Parser(
-    {
-      onopentag: (tag, attributes) => builder.open(tag, attributes),
-      ontext: (text) => builder.text(text),
-      onclosetag: (tag) => builder.close(tag),
-    },
-    { decodeEntities: true },
-  );
-  // Parse in chunks, so that parsing stops as soon as a limit is reached.
-  for (let at = 0; at < html.length && !builder.isCut; at += PIECE_CHARS) {
-    parser.write(html.slice(at, at + PIECE_CHARS));
-  }
-  if (!builder.isCut) parser.end();
+  parseHtml(html, builder);
   return { root: builder.root, sheet: builder.sheet, isCut: builder.isCut };
 }
 
 const PIECE_CHARS = 65_536;
+
+interface HtmlHandler {
+  open(tag: string, attributes: Readonly<Record<string, string>>): void;
+  text(text: string): void;
+  close(tag: string): void;
+  /** A limit has been reached. */
+  readonly isCut: boolean;
+}
+
+/** Parses in chunks, so that parsing stops as soon as a limit is reached. */
+export function parseHtml(html: string, handler: HtmlHandler): void {
+  const parser = new Parser(
+    {
+      onopentag: (tag, attributes) => handler.open(tag, attributes),
+      ontext: (text) => handler.text(text),
+      onclosetag: (tag) => handler.close(tag),
+    },
+    { decodeEntities: true },
+  );
+  for (let at = 0; at < html.length && !handler.isCut; at += PIECE_CHARS)
+    parser.write(html.slice(at, at + PIECE_CHARS));
+  if (!handler.isCut) parser.end();
+}
+
+/** For text and double-quoted attributes. */
+export const escaped = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
 class TreeBuilder {
   readonly root: HtmlElement = { tag: 'html', attributes: {}, parent: null, children: [] };

@@ -1,5 +1,6 @@
 /** Collects the inline content of one paragraph, collapsing white space as HTML does (CSS Text 3 §4.1). */
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
 import { readableOn } from './css-values.ts';
@@ -17,10 +18,6 @@ export class InlineCollector {
   #atStart = true;
   /** The length of the current `nowrap` run. */
   #nowrapChars = 0;
-
-  get isEmpty(): boolean {
-    return this.#inlines.length === 0;
-  }
 
   text(source: string, style: ComputedStyle): void {
     const drawn = drawnStyle(style);
@@ -101,13 +98,10 @@ const drawnStyles = new WeakMap<TextStyle, TextStyle>();
 
 /** Cached, so that equal styles are the same object and adjacent text is merged. */
 function drawnStyle({ text, behind }: ComputedStyle): TextStyle {
-  let drawn = drawnStyles.get(text);
-  if (drawn === undefined) {
+  return memoised(drawnStyles, text, () => {
     const colour = readableOn(text.colour, text.background ?? behind);
-    drawn = colour === text.colour ? text : { ...text, colour };
-    drawnStyles.set(text, drawn);
-  }
-  return drawn;
+    return colour === text.colour ? text : { ...text, colour };
+  });
 }
 
 function isSame(a: TextStyle, b: TextStyle): boolean {

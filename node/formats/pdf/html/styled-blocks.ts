@@ -1,8 +1,6 @@
 /** Applies an element's style to blocks: vertical margins, a box if it is visible, and paragraphs for inline content. */
-import type { Block, BoxStyle, Inline, Paragraph } from '#node/formats/pdf/text/model.ts';
+import { type Block, type BoxStyle, gap, type Inline, type Paragraph } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
-
-export const gap = (height: number): Block => ({ kind: 'gap', height });
 
 export function mirrored(style: BoxStyle): BoxStyle {
   const { padding, border } = style;
@@ -26,10 +24,8 @@ export function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]
   const { border, padding, margin } = bodyStyle;
   const isVisible =
     own.background !== null ||
-    [border.top, border.right, border.bottom, border.left].some((edge) => edge !== null) ||
-    [padding.top, padding.right, padding.bottom, padding.left, margin.left, margin.right].some(
-      (space) => space > 0,
-    ) ||
+    Object.values(border).some((edge) => edge !== null) ||
+    [...Object.values(padding), margin.left, margin.right].some((space) => space > 0) ||
     own.width !== null;
   if (!isVisible || (children.length === 0 && own.background === null)) return children;
   return [{ kind: 'box', tag, style: bodyStyle, children }];

@@ -136,7 +136,7 @@ function splitAlpha(
   const pixels = width * height;
   const hasAlpha = type > PALETTE;
   const colourChannels = hasAlpha ? channels - 1 : channels;
-  const colours = hasAlpha ? new Uint8Array(pixels * colourChannels) : samples;
+  let colours = hasAlpha ? new Uint8Array(pixels * colourChannels) : samples;
   const dictionary = { ColorSpace, BitsPerComponent: 8 };
   let mask: Uint8Array | null = null;
   if (hasAlpha) {
@@ -147,15 +147,7 @@ function splitAlpha(
     }
   } else if (type === 0 && head.bits < 8) {
     const maxSample = (1 << head.bits) - 1;
-    return {
-      width,
-      height,
-      orientation: 1,
-      dictionary,
-      octets: samples.map((grey) => (grey * 255) / maxSample),
-      deflate: true,
-      mask,
-    };
+    colours = samples.map((grey) => (grey * 255) / maxSample);
   } else if (type === PALETTE && transparency !== null) {
     mask = samples.map((index) => transparency[index] ?? 255);
   }

@@ -1,9 +1,10 @@
 /** Measures blocks and lays them out as strips of a given width. Tables are in `table.ts`. */
 
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
+import { alignedOffset, boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
 import { type Extent, gapStrip, type LayoutContext, type Strip, shifted } from './strip.ts';
@@ -72,12 +73,7 @@ function blockStrips(
 }
 
 function preparedOf(paragraph: Paragraph, context: Context): PreparedParagraph {
-  let prepared = context.prepared.get(paragraph);
-  if (prepared === undefined) {
-    prepared = prepareParagraph(paragraph, context.typefaces);
-    context.prepared.set(paragraph, prepared);
-  }
-  return prepared;
+  return memoised(context.prepared, paragraph, () => prepareParagraph(paragraph, context.typefaces));
 }
 
 function paragraphStrips(
@@ -94,8 +90,7 @@ function paragraphStrips(
   const { align } = paragraph;
   const side = align === 'start' ? (prepared.rightToLeft ? 'right' : 'left') : align;
   return lines.map((line, i): Strip => {
-    const available = width - line.width;
-    const dx = side === 'left' ? 0 : side === 'right' ? available : available / 2;
+    const dx = alignedOffset(side, width - line.width);
     // Avoid widows and orphans.
     const isEmpty = line.parts.length === 0;
     const keepsWithNext = isHeading || (lines.length > 1 && (i === 0 || i === lines.length - 2));
@@ -121,17 +116,14 @@ const textOf = ({ inlines }: Paragraph): string =>
 
 function paintLine(painter: Painter, node: StructureNode, line: Line, x: number, y: number): void {
   if (line.parts.length === 0) return;
-  const marked = line.parts.filter(({ part }) => part.kind === 'glyphs' && part.style.background !== null);
-  if (marked.length > 0) {
+  const runs = line.parts.flatMap(({ x: dx, part }) => (part.kind === 'glyphs' ? [{ dx, part }] : []));
+  if (runs.some(({ part }) => part.style.background !== null)) {
     painter.artifact(() => {
-      for (const { x: dx, part } of marked) {
-        if (part.kind !== 'glyphs' || part.style.background === null) continue;
-        painter.rectangle(x + dx, y, part.width, line.height, part.style.background);
-      }
+      for (const { dx, part } of runs)
+        if (part.style.background)
+          painter.rectangle(x + dx, y, part.width, line.height, part.style.background);
     });
   }
-  const texts = line.parts.filter(({ part }) => part.kind === 'glyphs');
-  const runs = texts.flatMap(({ x: dx, part }) => (part.kind === 'glyphs' ? [{ dx, part }] : []));
   if (runs.length > 0) {
     painter.tagged(node, () => {
       for (const { dx, part } of runs) painter.glyphs(part, x + dx, y + line.baseline);
@@ -157,8 +149,7 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
   const scale = Math.min(1, width / picture.width, context.pageHeight / picture.height);
   const drawnWidth = picture.width * scale;
   const height = picture.height * scale;
-  const available = width - drawnWidth;
-  const dx = picture.place === 'left' ? 0 : picture.place === 'right' ? available : available / 2;
+  const dx = alignedOffset(picture.place, width - drawnWidth);
   const node = parent.add('Figure');
   node.alt = picture.alt;
   return {
@@ -172,8 +163,7 @@ function boxStrips(box: Box, width: number, parent: StructureNode, context: Cont
   const style = fitted(box.style, width);
   const available = Math.max(20, width - style.margin.left - style.margin.right);
   const outer = resolvedWidth(style.width, available) ?? available;
-  const free = available - outer;
-  const left = style.margin.left + (style.place === 'left' ? 0 : style.place === 'right' ? free : free / 2);
+  const left = style.margin.left + alignedOffset(style.place, available - outer);
   const node = box.tag === null ? parent : parent.add(box.tag);
   const inner = stripsOf(box.children, Math.max(10, outer - innerMargin(style)), node, context);
   return boxed(inner, style, outer, left);
@@ -208,27 +198,18 @@ function listStrips(list: List, width: number, parent: StructureNode, context: C
   });
 }
 
-function measure(block: Block, context: Context): Extent {
-  let extent = context.measured.get(block);
-  if (extent === undefined) {
-    extent = measureNew(block, context);
-    context.measured.set(block, extent);
-  }
-  return extent;
-}
-
 function measureAll(blocks: readonly Block[], context: Context): Extent {
   let min = 0;
   let max = 0;
   for (const block of blocks) {
-    const extent = measure(block, context);
+    const extent = memoised(context.measured, block, () => measure(block, context));
     min = Math.max(min, extent.min);
     max = Math.max(max, extent.max);
   }
   return { min, max };
 }
 
-function measureNew(block: Block, context: Context): Extent {
+function measure(block: Block, context: Context): Extent {
   switch (block.kind) {
     case 'paragraph': {
       const { minWidth, maxWidth } = preparedOf(block, context);

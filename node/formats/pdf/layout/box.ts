@@ -11,6 +11,10 @@ export function resolvedWidth(wanted: Width, available: number): number | null {
     : (Math.min(100, wanted.percent) / 100) * available;
 }
 
+/** Where aligned content starts, if `free` is the space that it leaves. */
+export const alignedOffset = (side: BoxStyle['place'], free: number): number =>
+  side === 'left' ? 0 : side === 'right' ? free : free / 2;
+
 /** Any narrower, and text would have one letter per line. */
 const CONTENT_MIN = 40;
 

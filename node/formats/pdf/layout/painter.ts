@@ -1,6 +1,7 @@
 /** Writes the drawing operators of one page (ISO 32000-2 §8 and §9). Coordinates start at the top left. */
 import { Buffer } from 'node:buffer';
 import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import { type DocumentFont, shownGlyphs } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
@@ -175,10 +176,5 @@ const formattedColours = new WeakMap<Colour, string>();
 
 /** Three decimals, since the two used for lengths cannot represent 255 steps. */
 function rgb(colour: Colour): string {
-  let text = formattedColours.get(colour);
-  if (text === undefined) {
-    text = colour.map((part) => part.toFixed(3)).join(' ');
-    formattedColours.set(colour, text);
-  }
-  return text;
+  return memoised(formattedColours, colour, () => colour.map((part) => part.toFixed(3)).join(' '));
 }

@@ -60,29 +60,22 @@ let graphemes: Intl.Segmenter | null = null;
 export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache): PreparedParagraph {
   const { inlines } = paragraph;
   const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE)).join('');
-  const starts: number[] = [];
-  let at = 0;
-  for (const inline of inlines) {
-    starts.push(at);
-    at += inline.kind === 'text' ? inline.text.length : 1;
-  }
   const { levels, rightToLeft } = levelsOf(text, paragraph);
-  const splitter = new RunSplitter(inlines, starts, text, levels, rightToLeft ? 1 : 0, typefaces);
+  const partsOf = runSplitter(inlines, text, levels, rightToLeft ? 1 : 0, typefaces);
   const words: Word[] = [];
   let minWidth = 0;
   let lineWidth = 0;
   let maxWidth = 0;
   for (const { start, textEnd, end, endsLine } of stretchesOf(text)) {
-    const parts = splitter.partsOf(start, textEnd);
-    const spaces = splitter.partsOf(textEnd, endsLine ? end - 1 : end);
+    const parts = partsOf(start, textEnd);
+    const spaces = partsOf(textEnd, endsLine ? end - 1 : end);
     const word = { parts, width: widthOf(parts), spaces, spacesWidth: widthOf(spaces), endsLine };
     words.push(word);
     minWidth = Math.max(minWidth, narrowest(parts));
     maxWidth = Math.max(maxWidth, lineWidth + word.width);
     lineWidth = endsLine ? 0 : lineWidth + word.width + word.spacesWidth;
   }
-  const first = inlines.find((inline) => inline.kind === 'text');
-  const style = first?.kind === 'text' ? first.style : null;
+  const style = inlines.find((inline) => inline.kind === 'text')?.style ?? null;
   return { words, minWidth, maxWidth, rightToLeft, lineHeight: paragraph.lineHeight, style };
 }
 
@@ -96,50 +89,41 @@ function levelsOf(
   return { levels, rightToLeft: (paragraphs[0]?.level ?? 0) % 2 === 1 };
 }
 
-/** Splits ranges of text wherever the inline or the bidirectional level changes. */
-class RunSplitter {
-  readonly #inlines: readonly Inline[];
-  readonly #starts: readonly number[];
-  readonly #text: string;
-  readonly #levels: Uint8Array | null;
-  readonly #base: number;
-  readonly #typefaces: TypefaceCache;
-  #inline = 0;
-
-  constructor(
-    inlines: readonly Inline[],
-    starts: readonly number[],
-    text: string,
-    levels: Uint8Array | null,
-    base: number,
-    typefaces: TypefaceCache,
-  ) {
-    this.#inlines = inlines;
-    this.#starts = starts;
-    this.#text = text;
-    this.#levels = levels;
-    this.#base = base;
-    this.#typefaces = typefaces;
+/**
+ * Returns a function that splits a range of text wherever the inline or the bidirectional level changes. Ranges must be
+ * requested in order.
+ */
+function runSplitter(
+  inlines: readonly Inline[],
+  text: string,
+  levels: Uint8Array | null,
+  base: number,
+  typefaces: TypefaceCache,
+): (start: number, end: number) => Part[] {
+  const starts: number[] = [];
+  let offset = 0;
+  for (const inline of inlines) {
+    starts.push(offset);
+    offset += inline.kind === 'text' ? inline.text.length : 1;
   }
-
-  /** Ranges must be requested in order. */
-  partsOf(start: number, end: number): Part[] {
+  let index = 0;
+  return (start, end) => {
     const parts: Part[] = [];
     let at = start;
     while (at < end) {
-      while ((this.#starts[this.#inline + 1] ?? Number.POSITIVE_INFINITY) <= at) this.#inline += 1;
-      const inline = this.#inlines[this.#inline]!;
-      const level = this.#levels?.[at] ?? this.#base;
-      let to = Math.min(end, this.#starts[this.#inline + 1] ?? end);
-      if (this.#levels !== null) {
-        for (let i = at + 1; i < to; i += 1) if (this.#levels[i] !== level) to = i;
+      while ((starts[index + 1] ?? Number.POSITIVE_INFINITY) <= at) index += 1;
+      const inline = inlines[index]!;
+      const level = levels?.[at] ?? base;
+      let to = Math.min(end, starts[index + 1] ?? end);
+      if (levels !== null) {
+        for (let i = at + 1; i < to; i += 1) if (levels[i] !== level) to = i;
       }
       if (inline.kind === 'image') parts.push({ ...inline, level });
-      else parts.push(...shapeText(this.#typefaces, this.#text.slice(at, to), inline.style, level));
+      else parts.push(...shapeText(typefaces, text.slice(at, to), inline.style, level));
       at = to;
     }
     return parts;
-  }
+  };
 }
 
 /** Images can shrink in a narrow column. */
@@ -171,7 +155,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
     if (word.width > width + 0.01) pieces = brokenToFit(word.parts, width, typefaces);
     pieces.forEach((piece, i) => {
       if (i > 0) endLine();
-      if (open.length > 0 || spaces.length > 0) open.push(...spaces);
+      open.push(...spaces);
       openWidth += spacesWidth + widthOf(piece);
       open.push(...piece);
       spaces = [];

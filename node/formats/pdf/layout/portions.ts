@@ -4,6 +4,8 @@
  * Only blocks of tens of pages are split: paragraphs at line ends, tables between rows and boxes between children. A
  * layout table with the whole message in one cell becomes a box.
  */
+
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { Block, Box, BoxStyle, Inline, List, Paragraph, Table } from '#node/formats/pdf/text/model.ts';
 
 /** Ten pages. */
@@ -132,14 +134,7 @@ function* cellsAsBoxes(row: TableRow, table: Table): Generator<Block> {
 
 const counted = new WeakMap<Block, number>();
 
-function charsOf(block: Block): number {
-  let chars = counted.get(block);
-  if (chars === undefined) {
-    chars = countOf(block);
-    counted.set(block, chars);
-  }
-  return chars;
-}
+const charsOf = (block: Block): number => memoised(counted, block, () => countOf(block));
 
 function countOf(block: Block): number {
   switch (block.kind) {

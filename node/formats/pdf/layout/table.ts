@@ -3,7 +3,7 @@
 import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
-import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
+import { alignedOffset, boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { type Extent, gapStrip, heightOf, type LayoutContext, type Strip } from './strip.ts';
 
@@ -185,8 +185,7 @@ function layOutTable(
     row = end;
   }
   if (table.spacing > 0) strips.push(gapStrip(table.spacing));
-  const free = width - outer;
-  const left = table.style.place === 'left' ? 0 : table.style.place === 'right' ? free : free / 2;
+  const left = alignedOffset(table.style.place, width - outer);
   return boxed(strips, { ...table.style, width: null }, outer, left);
 }
 

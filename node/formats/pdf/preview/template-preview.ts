@@ -15,7 +15,7 @@ import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { layoutContext } from '#node/formats/pdf/layout/block.ts';
-import { contentHeight, PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
+import { contentHeight, PageFlow, type PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
 import { Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
 import { PAGE_FORMATS } from '#node/formats/pdf/page-formats.ts';
 import { coverPage, drawFooters, lastPage, type OwnPages } from '#node/formats/pdf/template-pages.ts';
@@ -38,24 +38,20 @@ const NO_RESOURCES = {
 class SvgPainter extends Painter {
   readonly #width: number;
   readonly #height: number;
-  readonly #pictureOf: (image: PdfImage) => string | null;
+  readonly #logo: string | null;
   /** Outlines by typeface and glyph; each is written once. */
   readonly #outlines = new Map<string, { readonly id: string; readonly path: string }>();
   readonly #drawn: string[] = [];
 
   /**
    * Draws a page as SVG, with the same layout and glyph outlines as the PDF. Text is drawn as outlines, so it cannot
-   * inject markup. `pictureOf` returns an image's `data:` URL.
+   * inject markup. `logo` is the `data:` URL of the page's only image.
    */
-  constructor(
-    page: number,
-    size: { readonly width: number; readonly height: number },
-    pictureOf: (image: PdfImage) => string | null,
-  ) {
+  constructor(page: number, size: PageFormat, logo: string | null) {
     super(page, size.height, NO_RESOURCES);
     this.#width = size.width;
     this.#height = size.height;
-    this.#pictureOf = pictureOf;
+    this.#logo = logo;
   }
 
   svg(): string {
@@ -97,11 +93,10 @@ class SvgPainter extends Painter {
     this.#drawn.push(`<rect x="${n(x)}" y="${n(y)}" ${size} rx="${n(radius)}" fill="${hex(colour)}"/>`);
   }
 
-  override image(image: PdfImage, x: number, y: number, width: number, height: number): void {
-    const address = this.#pictureOf(image);
-    if (address === null) return;
+  override image(_image: PdfImage, x: number, y: number, width: number, height: number): void {
+    if (this.#logo === null) return;
     const place = `x="${n(x)}" y="${n(y)}" width="${n(width)}" height="${n(height)}"`;
-    this.#drawn.push(`<image ${place} href="${address}"/>`);
+    this.#drawn.push(`<image ${place} href="${this.#logo}"/>`);
   }
 
   override glyphs({ face, style, shaped }: GlyphRun, x: number, y: number): void {
@@ -200,12 +195,7 @@ function pictureOf(
   const labels = PDF_LABELS[language];
   const date = new Date(nowMs).toUTCString();
   const logo = record.logo === null ? null : `data:${record.logo.type};base64,${record.logo.base64}`;
-  const painters: SvgPainter[] = [];
-  const flow = new PageFlow(format, (page) => {
-    const painter = new SvgPainter(page, format, () => logo);
-    painters.push(painter);
-    return painter;
-  });
+  const flow = new PageFlow(format, (page) => new SvgPainter(page, format, logo));
   const pages: OwnPages = {
     document: { flow, structure: new StructureNode('Document'), bookmarks: [] as Bookmark[], link: () => {} },
     context: layoutContext(typefaces, contentHeight(format)),
@@ -225,5 +215,5 @@ function pictureOf(
     coverPage(pages, { from: sender, to: PARTNER, cc: '', subject: labels.subject, date });
   else lastPage(pages, { address: 'https://portal.invalid/', untilMs: nowMs });
   drawFooters(pages);
-  return painters[0]!.svg();
+  return (flow.painters[0] as SvgPainter).svg();
 }

@@ -3,6 +3,7 @@
  * Any other PDF throws SyntaxError; PDFs from outside never reach this code.
  */
 import { Buffer } from 'node:buffer';
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { ForeignValue } from './imported-pages.ts';
 import { Syntax } from './syntax.ts';
 
@@ -32,18 +33,13 @@ export class PdfObjects {
   }
 
   object(number: number): ReadObject {
-    let object = this.#known.get(number);
-    if (object === undefined) {
-      object = this.#read(number);
-      this.#known.set(number, object);
-    }
-    return object;
+    return memoised(this.#known, number, () => this.#read(number));
   }
 
   /** Follows indirect references. */
   resolved(value: ForeignValue): ForeignValue {
     let current = value;
-    for (let steps = 0; current !== null && typeof current === 'object' && 'ref' in current; steps += 1) {
+    for (let steps = 0; is(current, 'ref'); steps += 1) {
       if (steps > 5) throw new SyntaxError('references in a circle');
       current = this.object(current.ref).value;
     }
@@ -96,22 +92,30 @@ export class PdfObjects {
   }
 }
 
+type Kind = 'numeral' | 'name' | 'text' | 'ref' | 'list' | 'entries';
+
+export function is<K extends Kind>(
+  value: ForeignValue,
+  kind: K,
+): value is Extract<ForeignValue, Record<K, unknown>> {
+  return value !== null && typeof value === 'object' && kind in value;
+}
+
 export function entryOf(value: ForeignValue, key: string): ForeignValue {
-  if (value === null || typeof value !== 'object' || !('entries' in value)) return null;
+  if (!is(value, 'entries')) return null;
   return value.entries.find(([name]) => name === key)?.[1] ?? null;
 }
 
 export function numberOf(value: ForeignValue): number {
-  if (value === null || typeof value !== 'object' || !('numeral' in value))
-    throw new SyntaxError('no number');
+  if (!is(value, 'numeral')) throw new SyntaxError('no number');
   return Number(value.numeral);
 }
 
 export function nameOf(value: ForeignValue): string {
-  return value !== null && typeof value === 'object' && 'name' in value ? value.name : '';
+  return is(value, 'name') ? value.name : '';
 }
 
 export function listOf(value: ForeignValue): readonly ForeignValue[] {
   if (value === null) return [];
-  return typeof value === 'object' && 'list' in value ? value.list : [value];
+  return is(value, 'list') ? value.list : [value];
 }

@@ -9,7 +9,7 @@ import { Buffer } from 'node:buffer';
 import { inflateSync } from 'node:zlib';
 import type { ForeignObject, ForeignPage, ForeignPages, ForeignValue } from './imported-pages.ts';
 import { type ForeignMark, type ForeignNode, MARK_MAX } from './imported-pages.ts';
-import { entryOf, listOf, nameOf, numberOf, PdfObjects } from './pdf-objects.ts';
+import { entryOf, is, listOf, nameOf, numberOf, PdfObjects } from './pdf-objects.ts';
 
 /** Messages nest tables 60 deep, each with rows and cells. */
 const DEPTH_MAX = 300;
@@ -56,12 +56,12 @@ function readStructure(
 }
 
 function pageOf(value: ForeignValue, pages: ReadonlyMap<number, number>): number | undefined {
-  return value !== null && typeof value === 'object' && 'ref' in value ? pages.get(value.ref) : undefined;
+  return is(value, 'ref') ? pages.get(value.ref) : undefined;
 }
 
 /** §7.9.2.2 */
 function textOf(value: ForeignValue): string | null {
-  if (value === null || typeof value !== 'object' || !('text' in value)) return null;
+  if (!is(value, 'text')) return null;
   const octets = Buffer.from(value.text);
   if (octets.length === 0) return null;
   if (octets[0] !== 0xfe || octets[1] !== 0xff) return octets.toString('latin1');
@@ -137,8 +137,7 @@ class PagesReader {
       return;
     }
     if (this.#pages.length >= this.#pagesMax) throw new SyntaxError('too many pages');
-    if (at !== null && typeof at === 'object' && 'ref' in at)
-      this.#pageNumbers.set(at.ref, this.#pages.length);
+    if (is(at, 'ref')) this.#pageNumbers.set(at.ref, this.#pages.length);
     const [left = 0, bottom = 0, right = 0, top = 0] = listOf(own.box).map(numberOf);
     if (left !== 0 || bottom !== 0 || right <= 0 || top <= 0)
       throw new SyntaxError('a page without its size');
@@ -147,12 +146,9 @@ class PagesReader {
   }
 
   #contentOf(contents: ForeignValue): Uint8Array {
-    const parts = listOf(
-      contents !== null && typeof contents === 'object' && 'ref' in contents && this.#isStream(contents.ref)
-        ? contents
-        : this.#file.resolved(contents),
-    ).map((part) => {
-      if (part === null || typeof part !== 'object' || !('ref' in part)) throw new SyntaxError('no content');
+    const isStream = is(contents, 'ref') && this.#file.object(contents.ref).stream !== null;
+    const parts = listOf(isStream ? contents : this.#file.resolved(contents)).map((part) => {
+      if (!is(part, 'ref')) throw new SyntaxError('no content');
       const { value, stream } = this.#file.object(part.ref);
       if (stream === null) throw new SyntaxError('no content');
       const filters = listOf(this.#file.entry(value, 'Filter')).map(nameOf);
@@ -164,10 +160,6 @@ class PagesReader {
     this.#contentBytes += content.length;
     if (this.#contentBytes > CONTENT_BYTES_MAX) throw new SyntaxError('too much content');
     return content;
-  }
-
-  #isStream(number: number): boolean {
-    return this.#file.object(number).stream !== null;
   }
 
   #copyObject(number: number): void {

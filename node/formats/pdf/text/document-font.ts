@@ -5,6 +5,7 @@
  * readers.
  */
 import { Buffer } from 'node:buffer';
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
 import { formatNumber as n, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
 import { subsetFont } from './font-subset.ts';
@@ -31,14 +32,7 @@ export class DocumentFont {
 
   /** The code for this glyph and text. `text` is empty if the meaning is given elsewhere. */
   codeFor(glyph: number, text: string): string {
-    const key = `${glyph} ${text}`;
-    let code = this.#codes.get(key);
-    if (code === undefined) {
-      code = this.#entries.length;
-      this.#codes.set(key, code);
-      this.#entries.push({ glyph, text });
-    }
-    return hex(code);
+    return hex(memoised(this.#codes, `${glyph} ${text}`, () => this.#entries.push({ glyph, text }) - 1));
   }
 
   /** Writes the font's objects. `tag` makes the subset's name unique (§9.9.2). */
@@ -195,14 +189,13 @@ class GlyphString {
 
   /** Marks the glyphs with their actual text. */
   marked(actualText: string, glyphs: readonly Glyph[]): void {
-    this.#mark(actualText, glyphs.slice(0, 1), actualText, glyphs.slice(1));
+    this.#mark(actualText, glyphs, actualText);
   }
 
   /** Readers that ignore ActualText fall back to the codes. */
-  #mark(actual: string, first: readonly Glyph[], code: string, others: readonly Glyph[] = []): void {
+  #mark(actual: string, glyphs: readonly Glyph[], firstText: string): void {
     this.#out += `>] TJ /Span<</ActualText ${serialise(actual)}>>BDC [<`;
-    for (const glyph of first) this.show(glyph, code);
-    for (const glyph of others) this.show(glyph, WORD_JOINER);
+    for (const [i, glyph] of glyphs.entries()) this.show(glyph, i === 0 ? firstText : WORD_JOINER);
     this.#out += '>] TJ EMC [<';
   }
 

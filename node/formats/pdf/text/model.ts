@@ -127,15 +127,20 @@ export interface Picture {
 
 export type Block = Paragraph | Box | List | Table | Rule | Gap | Picture;
 
-const sides = <T>(value: T): Sides<T> => ({ top: value, right: value, bottom: value, left: value });
+export const ALL_SIDES = <T>(value: T): Sides<T> => ({
+  top: value,
+  right: value,
+  bottom: value,
+  left: value,
+});
 
 export const PLAIN_BOX: BoxStyle = {
-  margin: sides(0),
-  padding: sides(0),
-  border: sides<Edge | null>(null),
+  margin: ALL_SIDES(0),
+  padding: ALL_SIDES(0),
+  border: ALL_SIDES<Edge | null>(null),
   background: null,
   width: null,
   place: 'left',
 };
 
-export const ALL_SIDES = sides;
+export const gap = (height: number): Block => ({ kind: 'gap', height });

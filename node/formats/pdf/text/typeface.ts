@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { Blob, Buffer, ClusterLevel, Direction, Face, Font, shape } from 'harfbuzzjs';
+import { memoised } from '#node/formats/pdf/memoised.ts';
 import { FontTables } from './font-subset.ts';
 import { unpackWoff } from './woff.ts';
 
@@ -24,11 +25,8 @@ export interface FontSlice {
   readonly slice: string;
 }
 
-interface Family {
-  readonly name: string;
-  /** Sorted by start. */
-  readonly ranges: readonly { readonly start: number; readonly end: number; readonly slice: string }[];
-}
+/** A family's character ranges, sorted by start. */
+type Ranges = readonly { readonly start: number; readonly end: number; readonly slice: string }[];
 
 const TEXT = ['noto-sans'];
 const SCRIPTS = [
@@ -44,12 +42,12 @@ const EMOJI_FIRST = [EMOJI, ...ORDER];
 const MONO_FIRST = ['noto-sans-mono', ...ORDER];
 
 const require = createRequire(import.meta.url);
-const families = new Map<string, Family>();
+const families = new Map<string, Ranges>();
 
 /** The files that may contain the character, best first; usually just one. */
 function* slicesFor(codePoint: number, mono: boolean, asEmoji: boolean): Generator<FontSlice> {
   for (const name of orderFor(codePoint, mono, asEmoji)) {
-    for (const { start, end, slice } of familyNamed(name).ranges) {
+    for (const { start, end, slice } of rangesOf(name)) {
       if (start > codePoint) break;
       if (codePoint <= end) yield { family: name, slice };
     }
@@ -78,18 +76,12 @@ function readSlice(slice: FontSlice, bold: boolean, italic: boolean): NodeBuffer
   );
 }
 
-function familyNamed(name: string): Family {
-  let family = families.get(name);
-  if (family === undefined) {
-    const slices = require(`@fontsource/${name}/unicode.json`) as Record<string, string>;
-    family = { name, ranges: rangesOf(slices) };
-    families.set(name, family);
-  }
-  return family;
+function rangesOf(name: string): Ranges {
+  return memoised(families, name, () => parseRanges(require(`@fontsource/${name}/unicode.json`)));
 }
 
 /** Parses entries like `"[4]": "U+1f1e9-1f1f5,U+25"`. As in CSS, the later of two overlapping slices wins. */
-function rangesOf(slices: Readonly<Record<string, string>>): Family['ranges'] {
+function parseRanges(slices: Readonly<Record<string, string>>): Ranges {
   const ranges = Object.entries(slices).flatMap(([key, text]) =>
     text.split(',').map((range) => {
       const [start, end] = range.trim().slice(2).split('-');
@@ -214,30 +206,15 @@ export class TypefaceCache {
   faceFor(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);
-    const chosen = this.#chosen[combination]!;
-    let face = chosen.get(codePoint);
-    if (face === undefined) {
-      face = this.#choose(codePoint, style, asEmoji);
-      chosen.set(codePoint, face);
-    }
-    return face;
+    return memoised(this.#chosen[combination]!, codePoint, () => this.#choose(codePoint, style, asEmoji));
   }
 
   #choose(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
     for (const slice of slicesFor(codePoint, style.mono, asEmoji)) {
-      const face = this.#open(slice, style);
+      const key = `${slice.family}/${slice.slice}/${style.bold}/${style.italic}`;
+      const face = memoised(this.#faces, key, () => new Typeface(slice, style));
       if (face.has(codePoint)) return face;
     }
     return null;
-  }
-
-  #open(slice: FontSlice, style: FontStyle): Typeface {
-    const key = `${slice.family}/${slice.slice}/${style.bold}/${style.italic}`;
-    let face = this.#faces.get(key);
-    if (face === undefined) {
-      face = new Typeface(slice, style);
-      this.#faces.set(key, face);
-    }
-    return face;
   }
 }

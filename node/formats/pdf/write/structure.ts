@@ -2,24 +2,14 @@
 import type { PdfFile } from './pdf-file.ts';
 import { name, type PdfDictionary, type PdfRef, type PdfValue } from './values.ts';
 
-export type Tag =
-  | (
-      | 'Document'
-      | 'Part'
-      | 'Sect'
-      | 'Div'
-      | 'Aside'
-      | 'BlockQuote'
-      | 'P'
-      | 'Span'
-      | 'H1'
-      | 'H2'
-      | 'H3'
-      | 'H4'
-      | 'H5'
-      | 'H6'
-    )
-  | ('L' | 'LI' | 'Lbl' | 'LBody' | 'Table' | 'TR' | 'TH' | 'TD' | 'Caption' | 'Code' | 'Figure' | 'Link');
+/** The tags for content, which screen readers understand. */
+export const CONTENT_TAGS = [
+  ...(['Document', 'Part', 'Sect', 'Div', 'Aside', 'BlockQuote', 'P', 'Span'] as const),
+  ...(['H1', 'H2', 'H3', 'H4', 'H5', 'H6', 'L', 'LI', 'Lbl', 'LBody'] as const),
+  ...(['Table', 'TR', 'TH', 'TD', 'Caption', 'Code', 'Figure'] as const),
+];
+
+export type Tag = (typeof CONTENT_TAGS)[number] | 'Link';
 
 interface Leaf {
   readonly page: number;
@@ -44,7 +34,6 @@ export class StructureNode {
   readonly kids: (StructureNode | Leaf | { readonly page: number; readonly annotation: PdfRef })[] = [];
   /** The alternative text. */
   alt: string | null = null;
-  language: string | null = null;
   attributes: PdfDictionary | null = null;
 
   constructor(tag: Tag) {
@@ -71,13 +60,12 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
     own[mark] = ref;
     return { Type: name('MCR'), Pg: pages[page]!, Stm: form?.ref, MCID: mark };
   };
-  const write = (node: StructureNode, parent: PdfRef): PdfRef | null => {
+  const write = (node: StructureNode, parent: PdfRef): PdfRef => {
     const ref = file.reserve();
     const kids: PdfValue[] = [];
     for (const kid of node.kids) {
       if (kid instanceof StructureNode) {
-        const written = write(kid, ref);
-        if (written !== null) kids.push(written);
+        kids.push(write(kid, ref));
       } else if ('annotation' in kid) {
         annotations.push(ref);
         kids.push({ Type: name('OBJR'), Obj: kid.annotation, Pg: pages[kid.page]! });
@@ -91,7 +79,6 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
       P: parent,
       K: kids,
       Alt: node.alt ?? undefined,
-      Lang: node.language ?? undefined,
       A: node.attributes ?? undefined,
     });
     return ref;
