@@ -27,15 +27,16 @@ const BODY_BYTES_MAX = 64 * 1024; // Ample for a search form or an OCSP request.
 const REQUEST_TIMEOUT_MS = 15_000; // Requests are small, so no legitimate client needs longer.
 const PARAMETER_CHARS_MAX = 253; // The length of a domain name.
 
-/** Creates a listener with the common limits, headers and error responses. `tls`: clients use TLS, to us or to a proxy. */
+/** Creates a listener with the common limits, headers and error responses. `isTls`: clients use TLS, to us or to a proxy. */
 function httpApp(
-  proxy: NonNullable<Settings['publish']>,
-  { tls, certificate, log }: { tls: boolean; certificate: ServerCertificate | null; log: Log },
+  { settings, log }: ServerDeps,
+  isTls: boolean,
+  certificate: ServerCertificate | null,
 ): FastifyInstance {
   const app = createPublicApp({
     certificate,
-    isTls: tls,
-    proxy,
+    isTls,
+    proxy: settings,
     connections: { most: 500, perNetwork: 50 },
     limits: {
       bodyLimit: BODY_BYTES_MAX,
@@ -72,15 +73,14 @@ export async function startServer(
   deps: ServerDeps,
   certificate: ServerCertificate | null = null,
 ): Promise<RunningServer> {
-  const { settings, log } = deps;
-  const { address: host, port, httpPort, behindTls } = settings;
+  const { address: host, port, httpPort, behindTls } = deps.settings;
   const authorities = cachedAuthorities(deps.keys);
   const publications: Publications = async (path) => publicationAt(await authorities(), path);
 
-  const app = httpApp(settings, { tls: certificate !== null || behindTls, certificate, log });
+  const app = httpApp(deps, certificate !== null || behindTls, certificate);
   serveWkd(app, deps);
   servePage(app, deps, authorities);
-  const plain = httpPort === undefined ? null : httpApp(settings, { tls: false, certificate: null, log });
+  const plain = httpPort === undefined ? null : httpApp(deps, false, null);
   for (const listener of plain === null ? [app] : [app, plain]) {
     serveHkp(listener, deps);
     serveOcsp(listener, deps);

@@ -17,7 +17,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type PairName, readPair } from './pair-passwords.ts';
+import { type PairName, readPair, stepOf } from './pair-passwords.ts';
 
 type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
 
@@ -54,12 +54,17 @@ export async function recordAddress(
   meta: CommandMeta,
 ): Promise<void> {
   const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
-  const own = { ...meta, requestId: `${meta.requestId}|address` };
-  await execute(ledger, pdfAddressDecider, streamOf(address), { type, at: meta.atMs }, own);
+  await execute(
+    ledger,
+    pdfAddressDecider,
+    streamOf(address),
+    { type, at: meta.atMs },
+    stepOf(meta, 'address'),
+  );
 }
 
 export interface LoginPorts {
-  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly ledger: Ledger;
   readonly keys: Pick<KeysPort, 'checkPdfPassword'>;
 }
 
@@ -82,10 +87,7 @@ export async function logIn(
   if (passwords.length === 0) return { kind: 'wrong' };
   const access = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(ports.ledger, pdfAccessDecider, access, attempt, {
-    ...meta,
-    requestId: `${meta.requestId}|attempt`,
-  });
+  const attempted = await execute(ports.ledger, pdfAccessDecider, access, attempt, stepOf(meta, 'attempt'));
   if (attempted.kind === 'refused') {
     const state = foldStream(pdfAccessDecider, await ports.ledger.readStream(access));
     return { kind: 'locked', untilMs: state.lockedUntil };
@@ -96,13 +98,9 @@ export async function logIn(
     if (await ports.keys.checkPdfPassword({ stream, version, password })) matchedVersion ??= version;
   }
   if (matchedVersion === null) return { kind: 'wrong' };
-  if (!completes) return { kind: 'in', password: matchedVersion };
-  await execute(
-    ports.ledger,
-    pdfAccessDecider,
-    access,
-    { type: 'CompletePdfLogin', at: meta.atMs },
-    { ...meta, requestId: `${meta.requestId}|success` },
-  );
+  if (completes) {
+    const success = { type: 'CompletePdfLogin', at: meta.atMs } as const;
+    await execute(ports.ledger, pdfAccessDecider, access, success, stepOf(meta, 'success'));
+  }
   return { kind: 'in', password: matchedVersion };
 }

@@ -152,7 +152,7 @@ async function record(
     const decision = pdfPairDecider.decide(command, state);
     if (decision.kind === 'refused') return { state, refusal: decision.refusal };
     // The same request may recur after its password was voided, and then needs a new event id.
-    const batchMeta = { ...meta, requestId: `${meta.requestId}|${stored.length}` };
+    const batchMeta = stepOf(meta, stored.length);
     const drafts = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
     try {
       await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
@@ -189,13 +189,12 @@ export async function registerPartner(
   }
   const set = await setPassword(ports, policy, pair, { password, origin: 'chosen', spoolId: '' }, meta);
   if (set.kind === 'refused') return set;
-  const accepted = { ...meta, requestId: `${meta.requestId}|accepted` };
-  await execute(
-    ports.ledger,
-    pdfInvitationDecider,
-    stream,
-    { type: 'AcceptPdfInvitation', at: meta.atMs },
-    accepted,
-  );
+  const command = { type: 'AcceptPdfInvitation', at: meta.atMs } as const;
+  await execute(ports.ledger, pdfInvitationDecider, stream, command, stepOf(meta, 'accepted'));
   return { kind: 'done' };
+}
+
+/** Gives one step of a request its own event ids. */
+export function stepOf(meta: CommandMeta, step: string | number): CommandMeta {
+  return { ...meta, requestId: `${meta.requestId}|${step}` };
 }

@@ -10,11 +10,8 @@ import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { rootOf } from '../page-kit/http.ts';
 import type { Cookies } from './cookies.ts';
 
-type PortalSettings = NonNullable<Settings['portal']>;
-
 export interface PortalDeps {
-  readonly settings: PortalSettings;
-  readonly hostname: string;
+  readonly settings: NonNullable<Settings['portal']>;
   readonly backend: PortalBackend;
   readonly spool: SpoolWriter;
   readonly log: Log;

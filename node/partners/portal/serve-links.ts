@@ -3,6 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
+import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import type { LinkState, SignInResult } from '#node/partners/portal/backend/port.ts';
 import { sendError, sendPage } from '../page-kit/http.ts';
 import {
@@ -14,8 +15,13 @@ import {
 } from './pages/sign-in-pages.ts';
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
-type LinkRequest = FastifyRequest<{ Params: { link: string } }>;
+type LinkRoute = { Params: { link: string } };
 type ValidLink = Extract<LinkState, { kind: 'reply' | 'invitation' }>;
+
+interface OpenedLink {
+  readonly link: ValidLink;
+  readonly frame: Frame;
+}
 
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies } = portal;
@@ -33,44 +39,37 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
 
   /** Returns the opened link with its frame, or sends an error page and returns null. */
   async function open(
-    request: LinkRequest,
+    request: FastifyRequest<LinkRoute>,
     reply: FastifyReply,
     kind: ValidLink['kind'],
-  ): Promise<{ opening: ValidLink; frame: Frame } | null> {
+  ): Promise<OpenedLink | null> {
     const linkState = await backend.open({ link: request.params.link });
     if (linkState.kind === kind) {
       const language = cookies.languageOf(request) ?? linkState.language;
       const returnPath = `${kind === 'reply' ? 'answer' : 'register'}/${request.params.link}`;
-      return {
-        opening: linkState,
-        frame: { language, branding: linkState.branding, root: '../', returnPath },
-      };
+      return { link: linkState, frame: { language, branding: linkState.branding, root: '../', returnPath } };
     }
     const frame = plainFrame(portal, request);
     if (linkState.kind === 'expired') {
-      const brandedFrame = {
-        ...frame,
-        branding: linkState.branding,
-        language: cookies.languageOf(request) ?? linkState.language,
-      };
-      sendPage(reply, 410, outcomePage(brandedFrame, 'expired'));
+      const language = cookies.languageOf(request) ?? linkState.language;
+      sendPage(reply, 410, outcomePage({ ...frame, branding: linkState.branding, language }, 'expired'));
     } else if (linkState.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable'));
     else sendPage(reply, 404, outcomePage(frame, 'unknown'));
     return null;
   }
 
-  app.get<{ Params: { link: string } }>('/answer/:link', async (request, reply) => {
+  app.get<LinkRoute>('/answer/:link', async (request, reply) => {
     const opened = await open(request, reply, 'reply');
-    if (opened) sendPage(reply, 200, signInPage(opened.frame, opened.opening, null));
+    if (opened) sendPage(reply, 200, signInPage(opened.frame, opened.link, null));
     return reply;
   });
 
-  app.post<{ Params: { link: string } }>('/answer/:link', async (request, reply) => {
+  app.post<LinkRoute>('/answer/:link', async (request, reply) => {
     const opened = await open(request, reply, 'reply');
     if (!opened) return reply;
     const fields = fieldsOf(request);
     const showForm = (status: number, problem: SignInError): FastifyReply =>
-      sendPage(reply, status, signInPage(opened.frame, opened.opening, problem));
+      sendPage(reply, status, signInPage(opened.frame, opened.link, problem));
     const password = fields.get('password') ?? '';
     const result = await backend.signIn({ link: request.params.link, password, address: request.ip });
     switch (result.kind) {
@@ -115,13 +114,13 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     }
   });
 
-  app.get<{ Params: { link: string } }>('/register/:link', async (request, reply) => {
+  app.get<LinkRoute>('/register/:link', async (request, reply) => {
     const opened = await open(request, reply, 'invitation');
     if (opened) sendPage(reply, 200, invitation(opened, null));
     return reply;
   });
 
-  app.post<{ Params: { link: string } }>('/register/:link', async (request, reply) => {
+  app.post<LinkRoute>('/register/:link', async (request, reply) => {
     const opened = await open(request, reply, 'invitation');
     if (!opened) return reply;
     const fields = fieldsOf(request);
@@ -159,10 +158,7 @@ const CODE_CHARS_MAX = 40;
 const RETURN_PATH =
   /^(?:(?:answer|register)\/[A-Za-z0-9_-]{1,3000}|letter\/[A-Za-z0-9_-]{16}\/(?:reply|sent|earlier|password))$/;
 
-function invitation(
-  { opening: linkState, frame }: { opening: ValidLink; frame: Frame },
-  problem: Parameters<typeof invitationPage>[2]['problem'],
-): string {
-  const { charactersMin, sender } = linkState;
+function invitation({ link, frame }: OpenedLink, problem: PasswordForm['problem']): string {
+  const { charactersMin, sender } = link;
   return invitationPage(frame, sender, { charactersMin, problem, formToken: null });
 }

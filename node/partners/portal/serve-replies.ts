@@ -2,8 +2,10 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { replySubject } from '#domain/mail/reply-subject.ts';
+import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
+import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
 import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -45,15 +47,8 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       if (renews) cookies.setSession(reply, view.messageKey, view.session);
       const language = cookies.languageOf(request) ?? view.language;
       const root = messageKey === null ? './' : '../../';
-      return {
-        view,
-        frame: {
-          language,
-          branding: view.branding,
-          root,
-          returnPath: `letter/${view.messageKey}/${returnPath}`,
-        },
-      };
+      const here = `letter/${view.messageKey}/${returnPath}`;
+      return { view, frame: { language, branding: view.branding, root, returnPath: here } };
     }
     const frame = plainFrame(portal, request);
     const message = await kept();
@@ -68,12 +63,10 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
   const form = (
     { view, frame }: Authenticated,
     message: string,
-    problem: Parameters<typeof replyPage>[3]['problem'],
+    problem: FormProblem | null,
     // The last part of a spool id: sortable by time, and the same for one reply on every gateway.
     submission = newSpoolId('portal', 1, Date.now()).split('.')[2]!,
-  ): string => {
-    return replyPage(frame, view, limitsOf(settings), { submission, message, problem });
-  };
+  ): string => replyPage(frame, view, limitsOf(settings), { submission, message, problem });
 
   async function receiveReply(request: MessageRequest, reply: FastifyReply): Promise<void> {
     const kept = (): Promise<string> => readMessage(request);
@@ -115,11 +108,19 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
   }
 
   function serve(prefix: string): void {
-    app.get(`${prefix}/reply`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'reply');
-      if (auth) sendPage(reply, 200, form(auth, '', null));
-      return reply;
-    });
+    const servePage = (path: string, render: (auth: Authenticated) => string | Promise<string>): void => {
+      app.get(`${prefix}/${path}`, async (request: MessageRequest, reply) => {
+        const auth = await authenticate(request, reply, path);
+        return auth ? sendPage(reply, 200, await render(auth)) : reply;
+      });
+    };
+
+    servePage('reply', (auth) => form(auth, '', null));
+    servePage('sent', ({ frame, view }) => sentPage(frame, view));
+    servePage('earlier', async ({ frame, view }) =>
+      earlierPage(frame, view, await backend.earlier({ session: view.session })),
+    );
+    servePage('password', (auth) => passwordChangePage(auth, null));
 
     app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       if (uploads >= UPLOADS_MAX) {
@@ -132,25 +133,6 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       } finally {
         uploads -= 1;
       }
-      return reply;
-    });
-
-    app.get(`${prefix}/sent`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'sent');
-      if (auth) sendPage(reply, 200, sentPage(auth.frame, auth.view));
-      return reply;
-    });
-
-    app.get(`${prefix}/earlier`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'earlier');
-      if (!auth) return reply;
-      const replies = await backend.earlier({ session: auth.view.session });
-      return sendPage(reply, 200, earlierPage(auth.frame, auth.view, replies));
-    });
-
-    app.get(`${prefix}/password`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'password');
-      if (auth) sendPage(reply, 200, passwordChangePage(auth, null));
       return reply;
     });
 
@@ -193,10 +175,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
 const readMessage = async (request: FastifyRequest): Promise<string> =>
   (await readFields(request.raw, request.headers)).get('message') ?? '';
 
-function passwordChangePage(
-  { view, frame }: { view: ValidView; frame: Frame },
-  problem: Parameters<typeof changePage>[1]['problem'],
-): string {
+function passwordChangePage({ view, frame }: Authenticated, problem: PasswordForm['problem']): string {
   return changePage(frame, { charactersMin: view.charactersMin, problem, formToken: view.formToken });
 }
 

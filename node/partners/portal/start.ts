@@ -29,7 +29,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     onBroken: (error) =>
       log.fatal({ error: error.message }, 'spool sync failed; no longer accepting portal replies'),
   });
-  const deps = { settings: settings.portal, hostname: settings.hostname, backend, spool, log };
+  const deps = { settings: settings.portal, backend, spool, log };
   const certificate = await listenerCertificate({ settings, layout, log }, 'portal');
   const server = await startPortalServer(deps, certificate.first);
   certificate.onNew(server.useCertificate);

@@ -83,28 +83,19 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
 }
 
 function waitUntilReady(child: ChildProcess): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      child.kill();
-      reject(new Error('session process did not start in time'));
-    }, READY_MS);
-    const end = (): void => {
-      clearTimeout(timer);
-      child.off('message', onMessage);
-    };
-    const onMessage = (message: unknown): void => {
-      if (message !== 'ready') return;
-      end();
-      resolve();
-    };
-    child.on('message', onMessage);
-    child.once('exit', () => {
-      end();
-      reject(new Error('session process exited during start-up'));
-    });
-    if (child.exitCode !== null || child.signalCode !== null) {
-      end();
-      reject(new Error('session process exited during start-up'));
-    }
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const timer = setTimeout(() => {
+    child.kill();
+    reject(new Error('session process did not start in time'));
+  }, READY_MS);
+  const onMessage = (message: unknown): void => {
+    if (message === 'ready') resolve();
+  };
+  const onExit = (): void => reject(new Error('session process exited during start-up'));
+  child.on('message', onMessage).once('exit', onExit);
+  if (child.exitCode !== null || child.signalCode !== null) onExit();
+  return promise.finally(() => {
+    clearTimeout(timer);
+    child.off('message', onMessage);
   });
 }

@@ -46,7 +46,8 @@ export const start: StartProcess = async (processContext) => {
   const sharedPath = join(folder, 'settings.json');
   const known = readTextIfExists(sharedPath);
   let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
-  const writeNote = noteWriter(join(folder, 'incoming'), posts, () => shared);
+  const scratch = join(folder, 'incoming');
+  const writeNote = noteWriter(scratch, posts, () => shared);
   store.onUnreadable = (mailbox, message) => writeNote(neverRead(mailbox, message, Date.now()));
   const time = gatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
@@ -71,9 +72,7 @@ export const start: StartProcess = async (processContext) => {
     },
   });
   const stopTimers = startMessageTimers(store, writeNote, time.now, log);
-  const receiver = submissionReceiver({
-    ...{ store, posts, scratch: join(folder, 'incoming'), freeBytesMin: webmail.freeBytesMin, log },
-  });
+  const receiver = submissionReceiver({ store, posts, scratch, freeBytesMin: webmail.freeBytesMin, log });
   const isGatewayConnected = (): boolean => performance.now() - gatewayAtMs < GATEWAY_TIMEOUT_MS;
   const sessions = startSessions({
     ...{ context, store, failed, writeNote, receiver, isGatewayConnected },

@@ -4,7 +4,7 @@
  * revocation becomes known.
  */
 
-import { setImmediate as breath } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -30,61 +30,53 @@ const BATCH_SIZE = 500; // A few milliseconds.
 /**
  * Indexes an append-only collection by computed ids, such as hashes or fingerprints. New items are indexed on demand and
  * in batches, so the process stays responsive: 100,000 keys take about a second.
+ *
+ * `identityOf` identifies items that were already indexed; a changed item has a new identity. The result takes the event
+ * log's position, and scans the collection at most once per position.
  */
-class GrowingIndex<T> {
-  readonly #all: () => Iterable<T>;
-  /** Identifies items that were already indexed. A changed item has a new identity. */
-  readonly #identityOf: (item: T) => unknown;
-  readonly #idsOf: (item: T) => readonly string[];
-  readonly #seen = new Set<unknown>();
-  readonly #found = new Map<string, T[]>();
-  #position = -1n;
-  #growing: Promise<void> = Promise.resolve();
+function growingIndex<T>(
+  all: () => Iterable<T>,
+  identityOf: (item: T) => unknown,
+  idsOf: (item: T) => readonly string[],
+): (id: string, position: bigint) => Promise<readonly T[]> {
+  const seen = new Set<unknown>();
+  const found = new Map<string, T[]>();
+  let indexedPosition = -1n;
+  let growing = Promise.resolve();
 
-  constructor(
-    all: () => Iterable<T>,
-    identityOf: (item: T) => unknown,
-    idsOf: (item: T) => readonly string[],
-  ) {
-    this.#all = all;
-    this.#identityOf = identityOf;
-    this.#idsOf = idsOf;
-  }
-
-  /** `position` is the event log's; the collection is scanned at most once per position. */
-  async find(id: string, position: bigint): Promise<readonly T[]> {
-    // A failure rejects only the call that caused it; the item is not indexed again.
-    this.#growing = this.#growing.catch(() => {}).then(() => this.#grow(position));
-    await this.#growing;
-    return this.#found.get(id) ?? [];
-  }
-
-  async #grow(position: bigint): Promise<void> {
-    if (position === this.#position) return;
+  async function grow(position: bigint): Promise<void> {
+    if (position === indexedPosition) return;
     let indexed = 0;
-    for (const item of this.#all()) {
-      const identity = this.#identityOf(item);
-      if (this.#seen.has(identity)) continue;
-      this.#seen.add(identity);
-      for (const id of this.#idsOf(item)) {
-        const same = this.#found.get(id);
+    for (const item of all()) {
+      const identity = identityOf(item);
+      if (seen.has(identity)) continue;
+      seen.add(identity);
+      for (const id of idsOf(item)) {
+        const same = found.get(id);
         if (same) same.push(item);
-        else this.#found.set(id, [item]);
+        else found.set(id, [item]);
       }
       indexed += 1;
-      if (indexed % BATCH_SIZE === 0) await breath();
+      if (indexed % BATCH_SIZE === 0) await setImmediate();
     }
-    this.#position = position;
+    indexedPosition = position;
   }
+
+  return async (id, position) => {
+    // A failure rejects only the call that caused it; the item is not indexed again.
+    growing = growing.catch(() => {}).then(() => grow(position));
+    await growing;
+    return found.get(id) ?? [];
+  };
 }
 
 export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysPort {
-  const webKeyNames = new GrowingIndex(
+  const findByWebKeyName = growingIndex(
     () => models.people.people(),
     ({ address }) => address,
     ({ address }) => [webKeyName(address)],
   );
-  const keyIds = new GrowingIndex(
+  const findByKeyId = growingIndex(
     () => models.ownKeys.all(),
     ({ facts }) => facts,
     ({ facts }) => (facts.technology === 'openpgp' ? partsOf(facts).map(keyIdOf) : []),
@@ -107,12 +99,12 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
       return parsed.ok ? byAddress(parsed.address.text) : null;
     },
     async ofWebKeyName({ domain, name }) {
-      const found = await webKeyNames.find(`${name}@${canonicalDomain(domain)}`, models.position);
+      const found = await findByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
       return found.map(({ address }) => byAddress(address)).find((one) => one !== null) ?? null;
     },
     async ofKey({ id }) {
       const isFingerprint = id.length > 16;
-      const found = await keyIds.find(isFingerprint ? keyIdOf(id) : id, models.position);
+      const found = await findByKeyId(isFingerprint ? keyIdOf(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
       for (const key of keys.filter(({ facts }) => !isFingerprint || partsOf(facts).includes(id))) {
@@ -128,8 +120,8 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
     async branding({ host, language }) {
       const labels = (canonicalDomain(host) ?? '').split('.');
       const domains = labels.map((_, i) => labels.slice(i).join('.'));
-      const ours = domains.find((domain) => isPublished(models, `@${domain}`));
-      return ours === undefined ? null : brandingOfDomain(models, ours, language);
+      const published = domains.find((domain) => isPublished(models, `@${domain}`));
+      return published === undefined ? null : brandingOfDomain(models, published, language);
     },
     async authorities({ known }) {
       const all = authorities();

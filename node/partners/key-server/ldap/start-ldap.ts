@@ -1,5 +1,5 @@
 /** Starts the LDAP listeners: one with StartTLS and one with implicit TLS. */
-import { createServer, type Server } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ConnectionDeps, serveConnection } from './connection.ts';
@@ -40,10 +40,8 @@ export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log
 
   const plain = await listen(ports.port, false);
   const encrypted = await listen(ports.tlsPort, true);
-  const portOf = (server: Server | null): number | null => {
-    const address = server?.address();
-    return typeof address === 'object' && address !== null ? address.port : null;
-  };
+  const portOf = (server: Server | null): number | null =>
+    (server?.address() as AddressInfo | null)?.port ?? null;
   return {
     port: portOf(plain),
     tlsPort: portOf(encrypted),

@@ -17,7 +17,7 @@ class TokenBucket {
   /** When the bucket will be full again. */
   #fullAtMs = 0;
 
-  constructor(most: number, everyMs: number) {
+  constructor({ most, everyMs }: { readonly most: number; readonly everyMs: number }) {
     this.#most = most;
     this.#everyMs = everyMs;
   }
@@ -82,16 +82,14 @@ const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
 
 /** `onFault` is called if the back end does not respond. */
 export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
-  const clients = new LRUCache<string, { questions: TokenBucket; guesses: TokenBucket }>({
-    max: CLIENTS_MAX,
-  });
-  const all = new TokenBucket(ALL.most, ALL.everyMs);
+  const clients = new LRUCache<string, { queries: TokenBucket; guesses: TokenBucket }>({ max: CLIENTS_MAX });
+  const all = new TokenBucket(ALL);
 
-  function clientOf(address: string): { questions: TokenBucket; guesses: TokenBucket } {
+  function clientOf(address: string): { queries: TokenBucket; guesses: TokenBucket } {
     const name = networkOf(address);
     const known = clients.get(name) ?? {
-      questions: new TokenBucket(QUERIES.most, QUERIES.everyMs),
-      guesses: new TokenBucket(GUESSES.most, GUESSES.everyMs),
+      queries: new TokenBucket(QUERIES),
+      guesses: new TokenBucket(GUESSES),
     };
     clients.set(name, known);
     return known;
@@ -103,7 +101,7 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
     wanted: (found: P) => T | null = (found) => found as unknown as T,
   ): Promise<LookupResult<T>> => {
     const startMs = clock.nowMs();
-    const { questions: queries, guesses } = clientOf(address);
+    const { queries, guesses } = clientOf(address);
     const buckets = [queries, guesses, all];
     const waitMs = Math.max(...buckets.map((bucket) => bucket.waitMs(startMs)));
     if (waitMs > 0) return { kind: 'too-many', waitMs };

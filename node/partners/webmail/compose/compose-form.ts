@@ -65,7 +65,7 @@ export function initialForm(
   return { kind, about, to, cc, subject, message: '' };
 }
 
-/** The header of the author's copy in the sent folder. */
+/** The header of the author's copy in the sent folder. For a draft, `writer` is empty. */
 export function sentHeader(
   { to, cc, subject }: ComposeForm,
   writer: string,

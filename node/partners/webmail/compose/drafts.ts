@@ -3,13 +3,12 @@
  * devices.
  */
 import type { KeyObject } from 'node:crypto';
-import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { type ComposeForm, readDraft, serialiseDraft } from './compose-form.ts';
+import { type ComposeForm, readDraft, sentHeader, serialiseDraft } from './compose-form.ts';
 import type { SealedUploads } from './sealed-uploads.ts';
 
 export interface DraftRef {
@@ -57,7 +56,7 @@ export function draftsOf(
   async function saveAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
     const upload = newUploadId();
     const content = serialiseDraft(form);
-    await (await files()).draft(upload, headerOf(form, content.length), content);
+    await (await files()).draft(upload, sentHeader(form, '', content.length, 0), content);
     const saved = await parent.call<number | null>('keepDraft', { name, base: version, upload });
     return saved === null ? null : { name, version: saved };
   }
@@ -92,11 +91,6 @@ export function draftsOf(
       if (name.startsWith('d.')) await parent.call('mark', { name, what: 'gone' });
     },
   };
-}
-
-function headerOf({ to, cc, subject }: ComposeForm, sizeBytes: number): MessageHeader {
-  const addressFields = { from: '', to: to.join(', '), cc: cc.join(', '), writer: '' };
-  return { v: 1, ...addressFields, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
 }
 
 /** Reads the draft reference from the form. */

@@ -62,20 +62,18 @@ export async function sealedUploads(
         },
       };
     },
-    key: (upload, header, content) =>
-      writeWhole(
-        spoolFile(posts, upload, () => header),
-        content,
-      ),
-    draft: (upload, header, content) =>
-      writeWhole(
-        spoolFile(own, upload, () => header),
-        content,
-      ),
+    key: (upload, header, content) => writeWhole(posts, upload, header, content),
+    draft: (upload, header, content) => writeWhole(own, upload, header, content),
   };
 }
 
-async function writeWhole(file: UploadFile, content: Uint8Array): Promise<void> {
+async function writeWhole(
+  spool: SpoolWriter,
+  upload: string,
+  header: SubmissionHeader | MessageHeader,
+  content: Uint8Array,
+): Promise<void> {
+  const file = spoolFile(spool, upload, () => header);
   await file.push(content);
   await file.commit(0);
 }

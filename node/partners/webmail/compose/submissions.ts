@@ -36,13 +36,8 @@ interface Writer {
   readonly keepDays: number;
 }
 
-export function submissionReceiver({
-  store,
-  posts,
-  scratch,
-  freeBytesMin,
-  log,
-}: Ports): (writer: Writer) => ComposeCalls {
+export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCalls {
+  const { store, posts, scratch, freeBytesMin, log } = ports;
   const queues = new Map<string, Promise<unknown>>();
   /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */
   function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {

@@ -248,9 +248,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
           if (browserOf(request) === '' || !isComposePost(request)) return serveAnonymous(request, reply);
           return returnUnsentText(request, reply, await frameOf(request, null));
         }
-        return (await proxyRequest(session, languageOf(request), request, reply))
-          ? reply
-          : serveAnonymous(request, reply);
+        const isRelayed = await proxyRequest(session, languageOf(request), request, reply);
+        return isRelayed ? reply : serveAnonymous(request, reply);
       },
     });
   });

@@ -69,10 +69,8 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
     const open = readTextIfExists(tokenFile(folder));
     const token = open === null ? null : tokenSchema.parse(JSON.parse(open));
     if (!token || nowMs() > token.untilMs) return null;
-    const [actual, expected] = [digestOf(secret), token.secretSha256].map((one) => Buffer.from(one)) as [
-      Buffer,
-      Buffer,
-    ];
+    const actual = Buffer.from(digestOf(secret));
+    const expected = Buffer.from(token.secretSha256);
     return actual.length === expected.length && timingSafeEqual(actual, expected) ? token : null;
   }
 

@@ -1,6 +1,7 @@
 /** An unlocked mailbox: lists and opens its messages. */
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
@@ -78,7 +79,7 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
       for (const [i, row] of rows.entries()) {
         const header = await headerOf(row);
         if (header) listed.push({ row, header });
-        if (i % BATCH_SIZE === BATCH_SIZE - 1) await new Promise((resolve) => setImmediate(resolve));
+        if (i % BATCH_SIZE === BATCH_SIZE - 1) await setImmediate();
       }
       return listed;
     },

@@ -1,12 +1,5 @@
-/**
- * Sanitises a message's HTML for its frame: keeps only allowlisted elements and attributes, removes active content and
- * forms, inlines the message's images, and shows each link's destination.
- *
- * This is one of three layers of defence. The frame's sandbox and the response's Content-Security-Policy
- * (message-document.ts) block scripts and fetches even if something gets past it.
- */
-import { Parser } from 'htmlparser2';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
 import { pictureSides } from '#node/formats/pdf/html/image-dimensions.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
 import { linkTarget, targetNote } from './link-target.ts';
@@ -30,13 +23,6 @@ export interface SanitiserOptions {
   readonly showsRemoteImages: boolean;
 }
 
-/**
- * The same limits as for a PDF (node/formats/pdf/html/html-tree.ts). A newsletter has a few thousand elements; the text
- * limit is 300 pages.
- */
-const ELEMENTS_MAX = 40_000;
-const TEXT_CHARS_MAX = 600_000;
-const PIECE_CHARS = 65_536;
 const DEPTH_MAX = 250; // Browsers give up at 512.
 const LINK_TEXT_CHARS_MAX = 2_000;
 
@@ -65,17 +51,7 @@ type Attributes = Readonly<Record<string, string>>;
 
 export function sanitiseHtml(html: string, options: SanitiserOptions): SanitisedHtml {
   const sanitiser = new Sanitiser(options);
-  const parser = new Parser(
-    {
-      onopentag: (tag, attributes) => sanitiser.open(tag, attributes),
-      ontext: (text) => sanitiser.text(text),
-      onclosetag: (tag) => sanitiser.close(tag),
-    },
-    { decodeEntities: true },
-  );
-  for (let at = 0; at < html.length && !sanitiser.isCut; at += PIECE_CHARS)
-    parser.write(html.slice(at, at + PIECE_CHARS));
-  if (!sanitiser.isCut) parser.end();
+  parseHtml(html, sanitiser);
   return sanitiser;
 }
 
@@ -238,6 +214,3 @@ const NOTE_STYLE =
   'all:unset!important;display:inline!important;font-size:.8em!important;opacity:.75!important;overflow-wrap:anywhere!important';
 
 const isRemote = (source: string): boolean => /^\s*(?:https?:)?\/\//i.test(source);
-
-const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

@@ -49,7 +49,7 @@ export function composePage(
     return page(frame, title, html`<p>${t('compose.noContacts')}</p>${accountNav(frame, rest.sessionToken)}`);
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
-  const others = people.filter(({ address }) => !to.some(isSame(address)));
+  const others = people.filter(({ address }) => !to.some((one) => isSame(one, address)));
   const above = html`<input type="hidden" name="kind" value="${form.kind}">
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
@@ -82,10 +82,7 @@ ${accountNav(frame, rest.sessionToken)}`,
 }
 
 /** Mail clients vary the case of an address from one message to the next. */
-const isSame =
-  (one: string) =>
-  (other: string): boolean =>
-    addressKey(one) === addressKey(other);
+const isSame = (one: string, other: string): boolean => addressKey(one) === addressKey(other);
 
 interface Choice {
   readonly name: 'to' | 'cc';
@@ -98,8 +95,8 @@ interface Choice {
 
 /** Selected contacts come first. If none is selected, a short list is shown expanded, except for Cc. */
 function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
-  const isChosen = ({ address }: Contact): boolean => chosen.some(isSame(address));
-  const unlisted = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
+  const isChosen = ({ address }: Contact): boolean => chosen.some((one) => isSame(one, address));
+  const unlisted = chosen.filter((address) => !people.some((person) => isSame(address, person.address)));
   const first = [...people.filter(isChosen), ...unlisted.map((address) => ({ address, name: '' }))];
   const others = people.filter((person) => !isChosen(person));
   const row = (isChecked: boolean) => (person: Contact) =>

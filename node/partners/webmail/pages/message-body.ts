@@ -8,7 +8,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { TextLine } from '#domain/kernel/text/text-lines.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { Html, html } from '#node/partners/page-kit/html.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { MessagePart } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
@@ -31,10 +31,8 @@ export function textHtml(lines: readonly TextLine[], depth = 0): Html {
     }
     i = end;
   }
-  return joined(blocks);
+  return html`${blocks}`;
 }
-
-const joined = (pieces: readonly Html[]): Html => new Html(pieces.map(({ text }) => text).join(''));
 
 function linked(text: string): Html {
   const pieces: Html[] = [];
@@ -47,7 +45,7 @@ function linked(text: string): Html {
     );
     at = index + address.length;
   }
-  return joined([...pieces, html`${text.slice(at)}`]);
+  return html`${pieces}${text.slice(at)}`;
 }
 
 /** The frame's height in pixels when no script can measure it. */

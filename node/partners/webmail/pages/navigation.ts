@@ -19,11 +19,7 @@ ${
 }
 
 /** The folder links at the top of every page of an open mailbox. */
-export function mailboxNav({
-  language,
-  root,
-  returnPath,
-}: Pick<Frame, 'language' | 'root' | 'returnPath'>): Html {
+export function mailboxNav({ language, root, returnPath }: Frame): Html {
   const t = webmailTexts(language);
   const link = (path: 'inbox' | 'sent' | 'drafts' | 'write', label: string): Html =>
     html`<a href="${root}${path}"${returnPath === path ? html` aria-current="page"` : null}>${label}</a>`;

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/submission.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { type Composer, composerOf } from '#node/partners/webmail/compose/composer.ts';
+import { composerOf } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
 import {
@@ -115,8 +115,6 @@ export function servePassword(app: FastifyInstance, session: Session): void {
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
   const pages = composeView(session);
-  const composer = (): Composer => composerOf(session);
-
   root.register(async (app) => {
     app.addContentTypeParser(
       'multipart/form-data',
@@ -140,7 +138,7 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
       const upload = newUploadId();
       const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
-      await (await composer().files()).key(upload, header, bytes);
+      await (await composerOf(session).files()).key(upload, header, bytes);
       const isTaken = await parent.call<boolean>('sendKey', { upload });
       return sendPage(reply, 200, ownKeySentPage(frame, formToken, isTaken));
     });

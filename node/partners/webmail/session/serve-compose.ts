@@ -14,15 +14,15 @@ import {
   readForm,
   sentHeader,
 } from '#node/partners/webmail/compose/compose-form.ts';
-import { type Composer, composerOf } from '#node/partners/webmail/compose/composer.ts';
+import { composerOf } from '#node/partners/webmail/compose/composer.ts';
 import { isOfDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
 import { draftRefOf, NO_DRAFT, newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import type { OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { notFoundPage } from '#node/partners/webmail/pages/message-pages.ts';
 import { derivedId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { type ComposeView, composeView, languageOf } from './compose-view.ts';
+import { sendNotFound } from './message-request.ts';
 import { formOf, type Session, waitingNames } from './session.ts';
 
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
@@ -33,14 +33,12 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   const pages = composeView(session);
   /** A function, because the address is known only after signing in. */
   const own = () => ({ address: start.address, domains: shared.domains });
-  const isOurs = (one: string): boolean => isOfDomains(one, shared.domains);
-  const composer = (): Composer => composerOf(session);
   let uploads = 0;
 
   /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
-      await composer().files();
+      await composerOf(session).files();
       return await parent.call<boolean>('hasRoom', { sizeBytes });
     } catch {
       return false;
@@ -69,19 +67,16 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     { kind, about: name }: ComposeForm,
     original: OriginalMessage | null,
   ): Promise<FastifyReply> {
-    const known = [
-      ...(await pages.people()).map((person) => person.address),
-      ...(original
-        ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, own())].filter(
-            isOurs,
-          )
-        : []),
-    ].map(addressKey);
+    const named = original
+      ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, own())]
+      : [];
+    const contacts = (await pages.people()).map((person) => person.address);
+    const known = [...contacts, ...named.filter((one) => isOfDomains(one, shared.domains))].map(addressKey);
     const isKnown = (one: string): boolean => known.includes(addressKey(one));
     const { address } = start;
     let sent = EMPTY_FORM;
     const upload = newUploadId();
-    const { files, drafts, taken } = composer();
+    const { files, drafts, taken } = composerOf(session);
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: (await files()).mail(
         upload,
@@ -137,7 +132,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   }
 
   root.register(async (app) => {
-    app.addContentTypeParser('multipart/form-data', (_request, _body, notice) => notice(null));
+    app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
 
     // The links on a message's page.
     app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
@@ -152,14 +147,13 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     app.get('/write', async (request, reply) => {
       const query = new URL(request.url, 'http://webmail').searchParams;
       const draft = query.get('draft');
-      const found = draft === null ? null : await composer().drafts.read(draft);
+      const found = draft === null ? null : await composerOf(session).drafts.read(draft);
       if (draft !== null && !found) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
       const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
       const original = await pages.about(request, form);
       try {
         const needsNoOriginal = found !== null || form.kind === 'new';
-        if (!original && !needsNoOriginal)
-          return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
+        if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
         const shown =
           original && !found && form.kind !== 'new'
             ? initialForm(form.kind, form.about, original.header, own(), original.replyTo)
@@ -195,7 +189,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const { id } = request.params;
       const message = await session.mailbox().message(`s.${id}`);
       message?.close();
-      const isTaken = composer().taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
+      const isTaken = composerOf(session).taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
       const { to, cc } = message?.header ?? { to: '', cc: '' };
       const people = [to, cc].filter((some) => some !== '').join(', ');
       const page = sentPage(session.frame(request, null), { people, isTaken }, session.formToken);
@@ -208,8 +202,6 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
 /** `app` must pass multipart bodies through unparsed. */
 function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView): void {
-  const composer = (): Composer => composerOf(session);
-
   /** The script requests JSON. Without JavaScript, the button gets a page. */
   app.post('/draft', async (request, reply) => {
     const fields = await readFields(request.raw, request.headers);
@@ -220,7 +212,7 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
     }
     const draft = draftRefOf(fields);
     try {
-      const { place, isApart } = await composer().drafts.save(draft, form);
+      const { place, isApart } = await composerOf(session).drafts.save(draft, form);
       if (request.headers.accept === 'application/json') return { ...place, isApart };
       const t = webmailTexts(languageOf(request));
       const notice = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
@@ -236,13 +228,13 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
   });
 
   app.get('/drafts', async (request, reply) => {
-    const list = await composer().drafts.list();
+    const list = await composerOf(session).drafts.list();
     return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
   });
 
   app.post('/drafts', async (request, reply) => {
     const fields = formOf(request, session);
-    if (fields) await composer().drafts.remove(fields.get('draft') ?? '');
+    if (fields) await composerOf(session).drafts.remove(fields.get('draft') ?? '');
     return reply.redirect('./drafts', 303);
   });
 }

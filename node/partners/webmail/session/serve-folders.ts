@@ -1,8 +1,8 @@
 /** The folder routes, and the registration of all routes for single messages. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
+import { EMPTY_FORM, sentHeader } from '#node/partners/webmail/compose/compose-form.ts';
 import { composerOf } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
@@ -13,17 +13,11 @@ import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
 import { formOf, type Session, waitingNames } from './session.ts';
 
-/** The placeholder header of the sealed index file (mailbox/header-index.ts). */
-const EMPTY_HEADER: Omit<MessageHeader, 'atMs' | 'sizeBytes'> = {
-  ...{ v: 1, from: '', to: '', cc: '', subject: '' },
-  ...{ files: 0, writer: '', messageId: '' },
-};
-
 async function saveIndex(session: Session): Promise<void> {
   const created = await session.mailbox().newIndex();
   if (!created) return;
   const upload = newUploadId();
-  const header = { ...EMPTY_HEADER, atMs: Date.now(), sizeBytes: created.content.length };
+  const header = sentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder, which nobody reads.
   await (await composerOf(session).files()).draft(upload, header, created.content);
   await session.parent.call('keepDraft', { name: `c.${upload}`, base: 0, upload });
   await removeAll(session, created.replaced);
@@ -32,10 +26,8 @@ async function saveIndex(session: Session): Promise<void> {
 /** Called after deleting messages, so that no trace of them remains. */
 async function dropIndex(session: Session): Promise<void> {
   const items = await session.parent.call<readonly { readonly name: string }[]>('items', {});
-  await removeAll(
-    session,
-    items.map(({ name }) => name).filter((name) => name.startsWith('c.')),
-  );
+  const indexes = items.map(({ name }) => name).filter((name) => name.startsWith('c.'));
+  await removeAll(session, indexes);
 }
 
 async function removeAll({ parent }: Session, names: readonly string[]): Promise<void> {
@@ -54,12 +46,6 @@ const firstValue = (value: string | string[] | undefined): string =>
   (Array.isArray(value) ? value[0] : value)?.slice(0, QUERY_CHARS_MAX) ?? '';
 
 export function serveFolders(app: FastifyInstance, session: Session): void {
-  const serveFolder = (box: Folder): void => {
-    app.get<{ Querystring: ListQuery }>(`/${box}`, async (request, reply) =>
-      sendPage(reply, 200, await listPage(box, request, request.query)),
-    );
-  };
-
   async function listPage(box: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
     const mailbox = session.mailbox();
     const rows = await mailbox.rows(box);
@@ -82,8 +68,10 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
     });
   }
 
-  serveFolder('inbox');
-  serveFolder('sent');
+  for (const box of ['inbox', 'sent'] as const)
+    app.get<{ Querystring: ListQuery }>(`/${box}`, async (request, reply) =>
+      sendPage(reply, 200, await listPage(box, request, request.query)),
+    );
   serveMessage(app, session);
   serveFiles(app, session);
   servePdf(app, session);

@@ -117,6 +117,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   const { formToken, start } = session;
   /** Fixed for the session, so that a mistyped code does not require scanning a new QR code. */
   const secret = newTotpSecret();
+  const relyingParty = () => relyingPartyOf(start.shared.url);
   let challenge = randomBytes(32).toString('base64url');
 
   function show(
@@ -126,22 +127,15 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   ): FastifyReply {
     const factor = session.secondFactor();
     const passkeyChallenge = {
-      ...{
-        act: 'make' as const,
-        challenge,
-        rpId: relyingPartyOf(start.shared.url).rpId,
-        account: session.start.address,
-      },
+      act: 'make' as const,
+      challenge,
+      rpId: relyingParty().rpId,
+      account: start.address,
       known: factor.passkeys.map(({ id }) => id),
       user: start.publicKey,
     };
-    const page = secondFactorPage(
-      session.frame(request, 'account/second'),
-      factor,
-      passkeyChallenge,
-      formToken,
-      problem,
-    );
+    const frame = session.frame(request, 'account/second');
+    const page = secondFactorPage(frame, factor, passkeyChallenge, formToken, problem);
     return sendPage(reply, problem ? 403 : 200, page);
   }
 
@@ -151,10 +145,12 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     reply: FastifyReply,
     factor: SecondFactor,
   ): Promise<FastifyReply> {
-    if (hasSecondFactor(session.secondFactor())) {
-      await session.setSecondFactor(factor);
-      return reply.redirect('./second', 303);
-    }
+    if (!hasSecondFactor(session.secondFactor())) return saveWithNewCodes(request, reply, factor);
+    await session.setSecondFactor(factor);
+    return reply.redirect('./second', 303);
+  }
+
+  async function saveWithNewCodes(request: FastifyRequest, reply: FastifyReply, factor: SecondFactor) {
     const { codes, digests } = newRecoveryCodes();
     await session.setSecondFactor({ ...factor, recovery: digests });
     return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
@@ -166,7 +162,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     isWrong: boolean,
   ): Promise<FastifyReply> {
     const frame = session.frame(request, 'account/app');
-    const issuer = frame.branding.organisation || relyingPartyOf(start.shared.url).rpId;
+    const issuer = frame.branding.organisation || relyingParty().rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
     return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
   }
@@ -189,12 +185,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
-    const created = newPasskey(
-      form.get('passkey') ?? '',
-      challenge,
-      relyingPartyOf(start.shared.url),
-      Date.now(),
-    );
+    const created = newPasskey(form.get('passkey') ?? '', challenge, relyingParty(), Date.now());
     challenge = randomBytes(32).toString('base64url');
     const isNew =
       created &&
@@ -206,9 +197,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
 
   app.post('/account/recovery', async (request, reply) => {
     if (!formOf(request, session) || !hasSecondFactor(session.secondFactor())) return reply.code(403).send();
-    const { codes, digests } = newRecoveryCodes();
-    await session.setSecondFactor({ ...session.secondFactor(), recovery: digests });
-    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
+    return saveWithNewCodes(request, reply, session.secondFactor());
   });
 
   app.post('/account/remove', async (request, reply) => {

@@ -8,7 +8,6 @@ import fastify, { type FastifyInstance } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
-import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { html } from '#node/partners/page-kit/html.ts';
 import { acceptForms, pathOf, rootOf, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
@@ -43,12 +42,6 @@ const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
 /** Used for a nonexistent account, so that it takes as long as a wrong password. */
 const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
-
-const mailboxExtras = (frame: Frame): Frame['more'] => ({
-  nav: mailboxNav(frame),
-  sheets: ['mailbox.css'],
-  scripts: ['mailbox.js'],
-});
 
 export async function serveSession(config: SessionStart, parent: ParentCalls, log: Log): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
@@ -98,8 +91,8 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
       const root = rootOf(request);
       const frame = { language, branding: start.shared.looks[language], root, returnPath };
       if (session.mustChange || mailbox === null) return frame;
-      const more = mailboxExtras(frame);
-      return { ...frame, more: start.ofPdf && more ? { ...more, nav: html`` } : more };
+      const nav = start.ofPdf ? html`` : mailboxNav(frame);
+      return { ...frame, more: { nav, sheets: ['mailbox.css'], scripts: ['mailbox.js'] } };
     },
     endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
   };

@@ -42,7 +42,7 @@ export interface StoreCounts {
   readonly itemsBytes: number;
 }
 
-export interface DueItem {
+export interface MailboxItem {
   readonly mailbox: string;
   readonly row: ItemRow;
 }
@@ -181,13 +181,13 @@ export class MailboxStore {
   ): Promise<ItemRow | null> {
     const known = await this.item(mailbox, name);
     if (!known) return null;
-    const { after } = await this.#rows.merge(itemKey(mailbox, name), known, (current) => change(current));
+    const { after } = await this.#rows.merge(itemKey(mailbox, name), known, change);
     if (after.goneAtMs !== undefined) this.#files.remove(mailbox, known);
     return after;
   }
 
   /** Expired items, and tombstones that are due for removal. */
-  async due(nowMs: number, limit: number): Promise<DueItem[]> {
+  async due(nowMs: number, limit: number): Promise<MailboxItem[]> {
     const marks = await this.#rows.keys('due/', dueMark(nowMs, ''), limit);
     const found = await Promise.all(
       marks.map(async (mark) => {
@@ -228,10 +228,12 @@ export class MailboxStore {
   }
 
   get counts(): StoreCounts {
-    const [mailboxes, items, itemsBytes] = ['mailboxes', 'items', 'itemsBytes'].map((one) =>
-      this.#rows.tally(one),
-    );
-    return { mailboxes: mailboxes ?? 0, items: items ?? 0, itemsBytes: itemsBytes ?? 0 };
+    const rows = this.#rows;
+    return {
+      mailboxes: rows.tally('mailboxes'),
+      items: rows.tally('items'),
+      itemsBytes: rows.tally('itemsBytes'),
+    };
   }
 
   /** Names of all mailboxes. */

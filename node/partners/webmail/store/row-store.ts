@@ -222,15 +222,10 @@ export class RowStore {
     known?: StoredRow,
     stored?: StoredRow,
   ): void {
-    const [before, after] = [known, stored].map((one) =>
-      one ? this.#options.derive(key, one.row) : NOTHING,
-    ) as [Derived, Derived];
-    const sums = [
-      [before, -1],
-      [after, 1],
-    ] as const;
-    for (const [{ tallies: parts }, sign] of sums)
-      for (const [name, size] of Object.entries(parts)) tallies[name] = (tallies[name] ?? 0) + sign * size;
+    const before = known ? this.#options.derive(key, known.row) : NOTHING;
+    const after = stored ? this.#options.derive(key, stored.row) : NOTHING;
+    for (const [name, size] of Object.entries(before.tallies)) tallies[name] = (tallies[name] ?? 0) - size;
+    for (const [name, size] of Object.entries(after.tallies)) tallies[name] = (tallies[name] ?? 0) + size;
     tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (known ? 1 : 0);
     for (const mark of before.marks) batch.set(mark, undefined);
     for (const mark of after.marks) batch.set(mark, 1);

@@ -7,8 +7,7 @@
 import { statSync } from 'node:fs';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import type { ItemRow } from './mailbox-rows.ts';
-import type { MailboxStore } from './mailbox-store.ts';
+import type { MailboxItem, MailboxStore } from './mailbox-store.ts';
 
 const EXPIRE_EVERY_MS = 60_000;
 const COMPARE_EVERY_MS = 86_400_000;
@@ -24,14 +23,9 @@ export interface SweepPorts {
   readonly log: Log;
 }
 
-export interface LostItem {
-  readonly mailbox: string;
-  readonly row: ItemRow;
-}
-
 export interface Sweep {
   /** The messages whose files are missing. */
-  lost(): LostItem[];
+  lost(): MailboxItem[];
   stop(): Promise<void>;
 }
 
@@ -50,8 +44,12 @@ export async function removeDue(store: MailboxStore, nowMs: number): Promise<voi
 }
 
 /** Returns the messages whose files are missing. */
-export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: number): Promise<LostItem[]> {
-  const lost: LostItem[] = [];
+export async function compareFiles(
+  store: MailboxStore,
+  nowMs: number,
+  keepMs: number,
+): Promise<MailboxItem[]> {
+  const lost: MailboxItem[] = [];
   for (const mailbox of await store.mailboxes()) {
     for (const file of await store.files.list(mailbox)) {
       const row = await store.item(mailbox, file.name);
@@ -72,7 +70,7 @@ export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: n
 }
 
 export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
-  let lost: LostItem[] = [];
+  let lost: MailboxItem[] = [];
   let comparedAtMs = Number.NEGATIVE_INFINITY;
 
   async function sweep(): Promise<void> {

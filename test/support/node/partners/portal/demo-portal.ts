@@ -55,7 +55,6 @@ export async function demoPortal(
   const settings = settingsSchema.parse({ portal: { port: 0, ...limits } });
   const server = await startPortalServer({
     settings: settings.portal!,
-    hostname: 'gateway.example',
     backend: desk,
     spool,
     log: pino({ level: 'silent' }),

@@ -12,9 +12,8 @@ import { gatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import { type FailedSignIns, failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
-import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { type MailboxItem, MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
-import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
@@ -38,7 +37,7 @@ export interface TestServer {
   readonly failed: FailedSignIns;
   readonly port: number;
   readonly settings: () => SharedSettings | null;
-  readonly lost: LostItem[];
+  readonly lost: MailboxItem[];
   /** The route to it, as the gateways know it; it is paired on first contact. */
   wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailRoute>;
   /** Stores a post as if an external user had written it. */
@@ -59,7 +58,7 @@ export async function testServer(
   const store = await MailboxStore.open(folder, freeBytesMin);
   const posts = openOutbox(join(folder, 'posts'));
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
-  const lost: LostItem[] = [];
+  const lost: MailboxItem[] = [];
   let settings: SharedSettings | null = null;
   const server = await startLinkServer({
     pageEndsAtMs: () => null,
