@@ -81,8 +81,7 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
   const labels = PDF_LABELS[language];
   const links = new LinkNotes();
   const cutTexts: MimeEntity[] = [];
-  const shownPictures = new Set<MimeEntity>();
-  const pictures = new PagePictures(octets, shownPictures);
+  const pictures = new PagePictures(octets);
 
   function htmlOf(entity: MimeEntity, byId: MailContent['pictures']): string {
     const { text, isCut } = textOf(octets, entity);
@@ -108,7 +107,7 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
         const title = part.content.heading.subject || labels.noSubject;
         const rows = forwardedRows(part.content, language, labels);
         pieces.push(browserHeading(labels.forwarded, title) + browserTable(rows), ...piecesOf(part.content));
-      } else if (!shownPictures.has(part.entity)) {
+      } else if (!pictures.shown.has(part.entity)) {
         const address = pictures.addressOfPart(part.entity);
         if (address !== null) pieces.push(browserPicture(address, fileNameOf(part.entity)));
       }
@@ -117,21 +116,20 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
   }
 
   const html = piecesOf(content).join('<hr>');
-  const body = { blocks: linkList(links.targets, labels), shownPictures, cutTexts };
+  const body = { blocks: linkList(links.targets, labels), shownPictures: pictures.shown, cutTexts };
   return { html, pictures: pictures.all, body };
 }
 
 /** Assigns the message's images the names by which the page requests them. */
 class PagePictures {
   readonly all: PrintPicture[] = [];
+  readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
-  readonly #shown: Set<MimeEntity>;
   readonly #known = new Map<MimeEntity, string | null>();
   #sizeBytes = 0;
 
-  constructor(octets: Octets, shown: Set<MimeEntity>) {
+  constructor(octets: Octets) {
     this.#octets = octets;
-    this.#shown = shown;
   }
 
   addressOf(source: string, byId: MailContent['pictures']): string | null {
@@ -149,7 +147,7 @@ class PagePictures {
     const octets = pictureOctets(this.#octets, entity);
     if (octets === null || this.#sizeBytes + octets.length > PICTURES_OCTETS_MAX) return null;
     this.#sizeBytes += octets.length;
-    this.#shown.add(entity);
+    this.shown.add(entity);
     const name = `picture-${this.all.length + 1}`;
     this.all.push({ name, type, octets });
     return name;

@@ -54,13 +54,8 @@ export async function recordAddress(
   meta: CommandMeta,
 ): Promise<void> {
   const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
-  await execute(
-    ledger,
-    pdfAddressDecider,
-    streamOf(address),
-    { type, at: meta.atMs },
-    stepOf(meta, 'address'),
-  );
+  const step = stepOf(meta, 'address');
+  await execute(ledger, pdfAddressDecider, streamOf(address), { type, at: meta.atMs }, step);
 }
 
 export interface LoginPorts {

@@ -46,7 +46,7 @@ interface TrackedMessage {
   readonly cameAtMs: number;
 }
 
-type Store = Pick<MailboxStore, 'changes' | 'row' | 'items' | 'item' | 'mergeItem'>;
+type Store = Pick<MailboxStore, 'changes' | 'mailbox' | 'items' | 'item' | 'mergeItem'>;
 
 export interface MessageTimers {
   /** Runs the actions that are due. */
@@ -102,7 +102,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
   }
 
   async function runDueActions(mailbox: string, nowMs: number): Promise<void> {
-    const row = (await store.row(`mailbox/${mailbox}`)) as MailboxRow | null;
+    const row = await store.mailbox(mailbox);
     // The reader already has the message as a PDF, so no notes are written.
     const notify: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
     const rows = await store.items(mailbox);

@@ -5,7 +5,9 @@
  * The check applies to the resolved address, so a name that points to an internal host does not get around it. The
  * ranges are the special-purpose registries of RFC 6890 and its updates.
  */
-import { type BlockList, isIP } from 'node:net';
+
+import { lookup } from 'node:dns';
+import { type BlockList, isIP, type LookupFunction } from 'node:net';
 import { blockListOf } from '#node/platform/auth/peer-list.ts';
 
 const REFUSED_V4 = [
@@ -45,4 +47,35 @@ export function mayConnect(address: string, allowed: BlockList | null): boolean 
 /** Throws if one of the CIDR ranges is invalid. */
 export function allowedRanges(ranges: readonly string[]): BlockList | null {
   return ranges.length === 0 ? null : blockListOf(ranges);
+}
+
+/** The guard blocked the connection. Retrying will not help. */
+export class Refused extends Error {}
+
+export type MayConnect = (address: string) => boolean;
+
+export const refuseInside = (host: string, allowed: BlockList | null): void =>
+  refuseUnless(host, (address) => mayConnect(address, allowed));
+
+export const guardedLookup = (allowed: BlockList | null): LookupFunction =>
+  lookupAmong((address) => mayConnect(address, allowed));
+
+/** For IP literals, which bypass the lookup function. */
+export function refuseUnless(host: string, isAllowed: MayConnect): void {
+  const address = host.replace(/^\[|\]$/g, '');
+  if (isIP(address) && !isAllowed(address)) throw new Refused(`address ${address}`);
+}
+
+export function lookupAmong(isAllowed: MayConnect): LookupFunction {
+  return (name, options, done) => {
+    lookup(name, { ...options, all: true }, (error, addresses) => {
+      if (error) return done(error, '');
+      const permitted = addresses.filter((a) => isAllowed(a.address));
+      const first = permitted[0];
+      if (!first)
+        return done(new Refused(`${name} resolves to no public address`) as NodeJS.ErrnoException, '');
+      if (options.all) return done(null, permitted);
+      return done(null, first.address, first.family);
+    });
+  };
 }

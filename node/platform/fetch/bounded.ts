@@ -1,5 +1,5 @@
 /** Runs an outgoing request with a timeout, and turns its errors into results. */
-import { Refused } from './guarded-lookup.ts';
+import { Refused } from './address-guard.ts';
 import type { FetchFailure } from './port.ts';
 import { withoutNodeAdvice } from './trust-options.ts';
 

@@ -7,8 +7,8 @@
 import { type BlockList, connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
+import { guardedLookup, refuseInside } from './address-guard.ts';
 import { NoResponse } from './bounded.ts';
-import { guardedLookup, refuseInside } from './guarded-lookup.ts';
 import { describeLdapError, withoutAnswer } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
 import { trustOptions, withoutNodeAdvice } from './trust-options.ts';

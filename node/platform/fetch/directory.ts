@@ -8,10 +8,20 @@
 import { isUtf8 } from 'node:buffer';
 import type { BlockList } from 'node:net';
 import type { Client, Entry } from 'ldapts';
+import { Attribute, Change } from 'ldapts';
 import { bounded } from './bounded.ts';
 import { TooLarge, withDirectory } from './directory-connection.ts';
-import { referredServers } from './directory-referral.ts';
-import type { DirectoryEntry, DirectoryResult, DirectorySearch, FetchResult, GetRequest } from './port.ts';
+import { describeLdapError } from './ldap-result.ts';
+import type {
+  DirectoryChange,
+  DirectoryChangeResult,
+  DirectoryChanges,
+  DirectoryEntry,
+  DirectoryResult,
+  DirectorySearch,
+  FetchResult,
+  GetRequest,
+} from './port.ts';
 
 /** ldapts decodes values as UTF-8 unless their attribute is in a list. This list contains every attribute. */
 class EveryAttribute extends Array<string> {
@@ -210,5 +220,81 @@ export function readDirectoryUrl(
     };
   } catch {
     return null; // Invalid percent-encoding.
+  }
+}
+
+/** Adds and removes attribute values in LDAP entries, one entry at a time, leaving other values alone. Requires TLS. */
+export async function changeDirectory(
+  request: DirectoryChanges,
+  allowed: BlockList | null,
+): Promise<DirectoryChangeResult> {
+  if (!request.startTls && !request.server.startsWith('ldaps:'))
+    return { kind: 'refused', detail: 'writing requires TLS: use ldaps:// or StartTLS' };
+  return bounded(request.timeoutMs, (signal) =>
+    withDirectory(request, allowed, signal, async (client) => {
+      const refused: { dn: string; detail: string }[] = [];
+      for (const { dn, values } of request.changes) {
+        await client.modify(dn, values.flatMap(changesOf)).catch((error: Error & { code?: unknown }) => {
+          // An LDAP result code concerns only this entry. Any other error aborts the whole request.
+          if (typeof error.code !== 'number') throw error;
+          refused.push({ dn, detail: describeLdapError(error).message });
+        });
+      }
+      return { kind: 'ok', refused } as const;
+    }),
+  );
+}
+
+function changesOf({ attribute, add, remove }: DirectoryChange['values'][number]): Change[] {
+  const change = (operation: 'add' | 'delete', values: readonly Uint8Array[]): Change[] => {
+    if (values.length === 0) return [];
+    const bytes = values.map((value) => Buffer.from(value));
+    return [new Change({ operation, modification: new Attribute({ type: attribute, values: bytes }) })];
+  };
+  return [...change('delete', remove), ...change('add', add)];
+}
+
+const PORTS = { 'ldap:': '389', 'ldaps:': '636' };
+
+/** Active Directory refers to these partitions in every response. They contain no users. */
+const SYSTEM_PARTITIONS = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=DomainDnsZones),/i;
+
+export interface ReferredServers {
+  readonly follow: readonly { readonly server: string; readonly base: string }[];
+  /** The `host` or `host:port` of servers that may not be contacted. */
+  readonly leave: readonly string[];
+}
+
+/**
+ * Selects the LDAP referrals to follow (RFC 4511 §4.5.3). A referral is untrusted, so only hosts listed in the request
+ * are contacted, and always with the first connection's protocol.
+ */
+export function referredServers(
+  { server, follow: allowed = [], base }: Pick<DirectorySearch, 'server' | 'follow' | 'base'>,
+  references: readonly string[],
+): ReferredServers {
+  const { protocol } = new URL(server) as URL & { protocol: keyof typeof PORTS };
+  const hosts = new Set(allowed.map((host) => host.toLowerCase()));
+  const follow: { server: string; base: string }[] = [];
+  const leave: string[] = [];
+  for (const text of references) {
+    const url = URL.parse(text);
+    if (!url || !(url.protocol in PORTS) || url.hostname === '') continue;
+    if (SYSTEM_PARTITIONS.test(baseDnOf(url.pathname))) continue;
+    // A port given for another protocol does not apply to ours.
+    const port = url.protocol === protocol && url.port !== PORTS[protocol] ? url.port : '';
+    const host = `${url.hostname}${port && `:${port}`}`.toLowerCase();
+    if (hosts.has(host))
+      follow.push({ server: `${protocol}//${host}`, base: baseDnOf(url.pathname) || base });
+    else leave.push(host);
+  }
+  return { follow, leave };
+}
+
+function baseDnOf(path: string): string {
+  try {
+    return decodeURIComponent(path.slice(1));
+  } catch {
+    return '';
   }
 }

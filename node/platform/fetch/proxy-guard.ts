@@ -8,8 +8,7 @@ import { lookup, resolveNs } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { exceptedDomain } from '#node/platform/config/proxy-settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { allowedRanges } from './address-guard.ts';
-import { type MayConnect, Refused } from './guarded-lookup.ts';
+import { allowedRanges, type MayConnect, Refused } from './address-guard.ts';
 import { within } from './within.ts';
 
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */

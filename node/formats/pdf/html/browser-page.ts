@@ -3,8 +3,8 @@
  * images and numbers the links. The browser's own restrictions block the rest (node/formats/render/print-page.ts).
  */
 
+import { pictureSides } from './css-values.ts';
 import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
-import { pictureSides } from './image-dimensions.ts';
 import type { LinkNotes } from './link-notes.ts';
 import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts.ts';
 

@@ -1,8 +1,15 @@
 /** Walks an HTML tree and converts it to blocks. Tables are in `html-table.ts`, and images come through a port. */
 import { isolated } from '#domain/kernel/text/bidi.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
-import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
-import { type Block, gap, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { GREY, LIGHT, QUOTE_BOX, textRun } from '#node/formats/pdf/layout/styles.ts';
+import {
+  type Block,
+  type BoxStyle,
+  gap,
+  type Inline,
+  type Paragraph,
+  PLAIN_BOX,
+} from '#node/formats/pdf/text/model.ts';
 import { computedStyle } from './cascade.ts';
 import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
 import { StyleSheet } from './css-rules.ts';
@@ -11,7 +18,6 @@ import { htmlTable } from './html-table.ts';
 import { type HtmlElement, htmlTree } from './html-tree.ts';
 import { InlineCollector } from './inline-collector.ts';
 import type { LinkNotes } from './link-notes.ts';
-import { blockOf, boxed, mirrored, paragraphOf, spaced } from './styled-blocks.ts';
 
 // List markers (CSS Counter Styles 3 §6).
 
@@ -123,12 +129,15 @@ const HEADING_GAP = 12;
 const QUOTE_DEPTH_MAX = 6;
 const LIST_INDENT = 20;
 const LIST_GAP = 6;
+const DEFINITION_BOX: BoxStyle = { ...PLAIN_BOX, margin: { top: 0, right: 0, bottom: 0, left: LIST_INDENT } };
 
 export function htmlBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isCut: boolean } {
   const { root, sheet, isCut } = htmlTree(html);
   const walk = new HtmlWalk(ports, new StyleSheet(sheet));
   return { blocks: walk.childrenOf(root, ROOT_STYLE), isCut };
 }
+
+type Walk = (element: HtmlElement, style: ComputedStyle) => void;
 
 class HtmlWalk {
   readonly #ports: HtmlPorts;
@@ -174,12 +183,7 @@ class HtmlWalk {
     return blocks;
   }
 
-  #inline(
-    element: HtmlElement,
-    style: ComputedStyle,
-    line: InlineCollector,
-    walk: (element: HtmlElement, style: ComputedStyle) => void,
-  ): void {
+  #inline(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
     const { attributes } = element;
     switch (element.tag) {
       case 'br':
@@ -212,12 +216,7 @@ class HtmlWalk {
   }
 
   /** Pads the text of an element that is styled as a button, so that it is centred on its background. */
-  #button(
-    element: HtmlElement,
-    style: ComputedStyle,
-    line: InlineCollector,
-    walk: (element: HtmlElement, style: ComputedStyle) => void,
-  ): void {
+  #button(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
     const beside = { ...style, text: { ...style.text, underline: false } };
     const isButton = style.background !== null && (style.padding.left ?? 0) >= BUTTON_PADDING_MIN;
     if (isButton) line.text(BUTTON_PADDING, beside);
@@ -262,14 +261,7 @@ class HtmlWalk {
       case 'p':
         return spaced(style, PARAGRAPH_GAP, boxed(style, null, this.childrenOf(element, style)));
       case 'dd':
-        return [
-          {
-            kind: 'box',
-            tag: null,
-            style: { ...PLAIN_BOX, margin: { top: 0, right: 0, bottom: 0, left: LIST_INDENT } },
-            children: this.childrenOf(element, style),
-          },
-        ];
+        return [{ kind: 'box', tag: null, style: DEFINITION_BOX, children: this.childrenOf(element, style) }];
       case 'pre':
       case 'xmp':
       case 'listing':
@@ -312,11 +304,7 @@ class HtmlWalk {
       const given = Number.parseInt(child.attributes.value ?? '', 10);
       if (isItem && Number.isSafeInteger(given)) number = given;
       const text = isItem ? listMarker(childStyle.marker, number) : '';
-      const marker = paragraphOf(
-        [{ kind: 'text', text, style: { ...style.text, underline: false } }],
-        style,
-        'Lbl',
-      );
+      const marker = paragraphOf([textRun(text, { ...style.text, underline: false })], style, 'Lbl');
       const children = isItem ? this.childrenOf(child, childStyle) : this.#blocksOf(child, childStyle);
       items.push({ marker, children });
       if (isItem) number += 1;
@@ -349,4 +337,49 @@ function textOf(element: HtmlElement): string {
     if (text.length > 2_000) break;
   }
   return text;
+}
+
+function mirrored(style: BoxStyle): BoxStyle {
+  const { padding, border } = style;
+  return {
+    ...style,
+    padding: { ...padding, left: padding.right, right: padding.left },
+    border: { ...border, left: border.right, right: border.left },
+  };
+}
+
+/** Adds the element's vertical margins, or the default. */
+function spaced({ margin }: ComputedStyle, defaultMargin: number, blocks: readonly Block[]): Block[] {
+  if (blocks.length === 0) return [];
+  return [gap(margin.top ?? defaultMargin), ...blocks, gap(margin.bottom ?? defaultMargin)];
+}
+
+/** Only a visible box is created. Without one, the margins of children and neighbours collapse. */
+function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
+  const own: BoxStyle = boxStyleOf(style);
+  const bodyStyle = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };
+  const { border, padding, margin } = bodyStyle;
+  const isVisible =
+    own.background !== null ||
+    Object.values(border).some((edge) => edge !== null) ||
+    [...Object.values(padding), margin.left, margin.right].some((space) => space > 0) ||
+    own.width !== null;
+  if (!isVisible || (children.length === 0 && own.background === null)) return children;
+  return [{ kind: 'box', tag, style: bodyStyle, children }];
+}
+
+function blockOf(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Block | null {
+  if (inlines.length === 0) return null;
+  const [only] = inlines;
+  if (inlines.length === 1 && only?.kind === 'image') {
+    const place = style.align === 'center' || style.align === 'right' ? style.align : 'left';
+    const { image, width, height, alt } = only;
+    return { kind: 'picture', image, width, height, alt, place };
+  }
+  return paragraphOf(inlines, style, tag);
+}
+
+function paragraphOf(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Paragraph {
+  const { align, direction, lineHeight } = style;
+  return { kind: 'paragraph', tag, inlines, align, direction, lineHeight };
 }

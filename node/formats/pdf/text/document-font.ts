@@ -32,7 +32,8 @@ export class DocumentFont {
 
   /** The code for this glyph and text. `text` is empty if the meaning is given elsewhere. */
   codeFor(glyph: number, text: string): string {
-    return hex(memoised(this.#codes, `${glyph} ${text}`, () => this.#entries.push({ glyph, text }) - 1));
+    const add = (): number => this.#entries.push({ glyph, text }) - 1;
+    return hex(memoised(this.#codes, `${glyph} ${text}`, add));
   }
 
   /** Writes the font's objects. `tag` makes the subset's name unique (§9.9.2). */

@@ -4,11 +4,7 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { PublicKeysPort } from './port.ts';
 
-export interface PublicKeysClient extends PublicKeysPort {
-  close(): void;
-}
-
-export function publicKeysClient({ publishSocket }: Layout): PublicKeysClient {
+export function publicKeysClient({ publishSocket }: Layout): PublicKeysPort & { close(): void } {
   const ipc = ipcClient(publishSocket, tokenFileOf(publishSocket));
   return {
     ofAddress: (request) => ipc.call('ofAddress', request),

@@ -10,11 +10,7 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 const WAIT_MS = 10_000;
 const RETRY_MS = 200;
 
-export interface BackendClient extends PortalBackend {
-  close(): void;
-}
-
-export function backendClient(socketPath: string): BackendClient {
+export function backendClient(socketPath: string): PortalBackend & { close(): void } {
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const unavailable = { kind: 'unavailable' } as const;
 

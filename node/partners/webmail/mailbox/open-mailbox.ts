@@ -7,7 +7,6 @@ import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { HeaderIndex, headerKey, INDEXED_MIN, type NewIndex } from './header-index.ts';
 
 export interface ListedMessage {
   readonly row: ItemRow;
@@ -46,7 +45,7 @@ const PREFETCH_MS = 2_000;
 export function openMailbox(folder: string, privateKey: KeyObject, parent: ParentCalls): OpenMailbox {
   /** Keyed by name and version, since a header never changes. */
   const headers = new Map<string, MessageHeader>();
-  const open = (row: ItemRow): Promise<OpenedFile<MessageHeader>> => openOwnFile(folder, privateKey, row);
+  const open: OpenRow = (row) => openOwnFile(folder, privateKey, row);
 
   async function headerOf(row: ItemRow): Promise<MessageHeader | null> {
     const key = headerKey(row);
@@ -107,10 +106,7 @@ const listOf = (items: readonly ItemRow[], kind: string): readonly ItemRow[] =>
     .sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? 1 : -1));
 
 /** A damaged message gets an empty header, so that it is still listed. */
-async function readHeader(
-  row: ItemRow,
-  open: (row: ItemRow) => Promise<OpenedFile<MessageHeader>>,
-): Promise<MessageHeader | null> {
+async function readHeader(row: ItemRow, open: OpenRow): Promise<MessageHeader | null> {
   try {
     const file = await open(row);
     file.close();
@@ -139,4 +135,68 @@ export function openOwnFile(
       throw new SealedFileError('cannot decrypt the file key');
     }
   });
+}
+
+/** Fewer messages than this are read directly, and this many new ones justify a new index. */
+const INDEXED_MIN = 200;
+
+const isIndex = ({ name }: ItemRow): boolean => name.startsWith('c.');
+const headerKey = ({ name, version }: ItemRow): string => `${name} ${version}`;
+
+type OpenRow = (row: ItemRow) => Promise<OpenedFile<MessageHeader>>;
+
+interface NewIndex {
+  readonly content: Uint8Array;
+  /** The names of the indexes that it replaces. */
+  readonly replaced: readonly string[];
+}
+
+/**
+ * Caches a large mailbox's headers in one sealed file, so that the next session can search without opening every
+ * message. Anything missing or damaged is read from the messages instead.
+ *
+ * `headers` is the session's header cache, keyed by `headerKey`. Loading the index adds to it.
+ */
+class HeaderIndex {
+  readonly #headers: Map<string, MessageHeader>;
+  readonly #open: OpenRow;
+  /** The keys in the stored index, or null until it has been loaded. */
+  #storedKeys: ReadonlySet<string> | null = null;
+
+  constructor(headers: Map<string, MessageHeader>, open: OpenRow) {
+    this.#headers = headers;
+    this.#open = open;
+  }
+
+  async load(items: () => Promise<readonly ItemRow[]>): Promise<void> {
+    if (this.#storedKeys !== null) return;
+    this.#storedKeys = new Set();
+    const [newest] = (await items()).filter(isIndex).sort((a, b) => b.atMs - a.atMs);
+    if (!newest) return;
+    try {
+      const { octets, close } = await this.#open(newest);
+      const text = Buffer.from(octets.slice(0, octets.sizeBytes)).toString('utf8');
+      close();
+      const entries = JSON.parse(text) as readonly (readonly [string, MessageHeader])[];
+      for (const [key, header] of entries) this.#headers.set(key, header);
+      this.#storedKeys = new Set(entries.map(([key]) => key));
+    } catch (error) {
+      const isGone = (error as NodeJS.ErrnoException).code === 'ENOENT';
+      if (!isGone && !(error instanceof SealedFileError)) throw error;
+    }
+  }
+
+  /** Returns a new index, or null if the stored one is good enough. An index that lists a deleted message is always replaced. */
+  renewed(items: readonly ItemRow[]): NewIndex | null {
+    const storedKeys = this.#storedKeys ?? new Set();
+    const entries = items.flatMap((row) => {
+      const header = this.#headers.get(headerKey(row));
+      return header ? [[headerKey(row), header] as const] : [];
+    });
+    const known = entries.filter(([key]) => storedKeys.has(key)).length;
+    if (known === storedKeys.size && entries.length - known < INDEXED_MIN) return null;
+    this.#storedKeys = new Set(entries.map(([key]) => key));
+    const replaced = items.filter(isIndex).map(({ name }) => name);
+    return { content: Buffer.from(JSON.stringify(entries)), replaced };
+  }
 }

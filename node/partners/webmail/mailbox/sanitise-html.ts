@@ -1,6 +1,13 @@
+/**
+ * Sanitises a message's HTML for its frame: keeps only allowlisted elements and attributes, removes active content and
+ * forms, inlines the message's images, and shows each link's destination.
+ *
+ * This is one of three layers of defence. The frame's sandbox and the response's Content-Security-Policy
+ * (message-document.ts) block scripts and fetches even if something gets past it.
+ */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { pictureSides } from '#node/formats/pdf/html/css-values.ts';
 import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
-import { pictureSides } from '#node/formats/pdf/html/image-dimensions.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
 import { linkTarget, targetNote } from './link-target.ts';
 

@@ -11,7 +11,12 @@ import { sendPage } from '#node/partners/page-kit/http.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { documentBytes, documentHeaders } from '#node/partners/webmail/mailbox/message-document.ts';
-import { messageFiles, messageParts, parseMessage } from '#node/partners/webmail/mailbox/message-parts.ts';
+import {
+  messageFiles,
+  messageParts,
+  type ParsedMessage,
+  parseMessage,
+} from '#node/partners/webmail/mailbox/message-parts.ts';
 import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { partsForPrinting, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
@@ -101,16 +106,16 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
   );
 }
 
+const filesOf = async (parsed: ParsedMessage, language: Frame['language']) =>
+  messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
+
 /** Downloads of the attachments and of the message itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
       const parsed = parseMessage(message.octets);
-      const files = parsed
-        ? messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language)
-        : [];
-      const file = files[Number(request.params.number)];
+      const file = parsed && (await filesOf(parsed, language))[Number(request.params.number)];
       if (!file) return sendNotFound(session, request, reply);
       return reply.headers(fileHeaders(file, request.query.look === '1')).send(stream(file.content()));
     }),
@@ -121,9 +126,8 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
       const { language } = session.frame(request, null);
       const parsed = parseMessage(message.octets);
       if (!parsed) return sendNotFound(session, request, reply);
-      const text = await messageParts(parsed, { language, showsRemoteImages: false });
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
-      const files = messageFiles(parsed, text, language);
+      const files = await filesOf(parsed, language);
       return reply
         .headers(fileHeaders({ name, type: 'application/zip' }, false))
         .send(stream(zipStream(files, message.header.atMs)));
@@ -189,10 +193,8 @@ export function servePdf(app: FastifyInstance, session: Session): void {
         nowMs: Date.now(),
       });
       if ('refused' in pdf) return sendPage(reply, 422, form(frame, 'odd-character'));
-      const name = safeName(
-        `${header.subject || webmailTexts(language)('mailbox.noSubject')}.pdf`,
-        'message.pdf',
-      );
+      const subject = header.subject || webmailTexts(language)('mailbox.noSubject');
+      const name = safeName(`${subject}.pdf`, 'message.pdf');
       return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.pieces));
     }),
   );

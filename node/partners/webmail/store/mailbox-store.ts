@@ -208,11 +208,6 @@ export class MailboxStore {
     return this.#rows.changes(number, limit);
   }
 
-  /** The current row for a change's key, or null if it was removed. */
-  async row(key: string): Promise<unknown> {
-    return (await this.#rows.get(key)) ?? null;
-  }
-
   /** The last change replicated from another store, or 0. */
   seenOf(store: string): Promise<number> {
     return this.#rows.noted(`seen/${store}`);

@@ -29,8 +29,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
-import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
-import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import type {
   DirectoryChangeResult,
   DirectoryChanges,
