@@ -145,7 +145,7 @@ describe('a referral to another server', () => {
       assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true })), ['Here', [host]]);
       const follow = [host];
       assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true, follow })), ['Here,There', []]);
-      assert.match(JSON.stringify(await ask(here.url, { ...asked, follow })), /in clear/);
+      assert.match(JSON.stringify(await ask(here.url, { ...asked, follow })), /sent there unencrypted/);
     } finally {
       await Promise.all([here.stop(), there.stop()]);
     }

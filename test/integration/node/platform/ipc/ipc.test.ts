@@ -97,7 +97,7 @@ describe('processes of one gateway', () => {
     head.writeUInt32BE(1_000_000);
     socket.write(head);
     await once(socket, 'close');
-    assert.ok(faults.some((fault) => fault.includes('1000000 octets')));
+    assert.ok(faults.some((fault) => fault.includes('1000000 bytes')));
   });
 
   it('take over a stale socket, but never one that is in use', async () => {
