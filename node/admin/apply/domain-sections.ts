@@ -111,7 +111,7 @@ export const domainsSection: Section = {
       context.problem(path, `'${rawName}' is not a domain name`);
       return null;
     };
-    const entries = parseEntries(context, input, { section: 'domains', parseName, schema: domainSchema });
+    const entries = parseEntries(context, 'domains', input, parseName, domainSchema);
     const steps: Step[] = [];
     for (const [domain, { path, desired = {} }] of entries) {
       const current = all.get(domain);
@@ -125,22 +125,14 @@ export const domainsSection: Section = {
       }
       const lines = diff(current ?? {}, after);
       if (current && lines.length === 0) continue;
-      steps.push({
-        sign: current ? '~' : '+',
-        path,
-        lines,
-        run: (reason) => setDomain(api, domain, current, after, reason),
-      });
+      const run = (reason: string) => setDomain(api, domain, current, after, reason);
+      steps.push({ sign: current ? '~' : '+', path, lines, run });
     }
     for (const domain of namesToPrune(context, 'domains', all.keys(), entries)) {
       planned.domains.delete(domain);
       const run = (reason: string) => api.people.removeDomain.mutate({ domain, reason });
-      steps.push({
-        sign: '-',
-        path: ['domains', domain],
-        lines: ['incoming mail for it is no longer accepted'],
-        run,
-      });
+      const lines = ['incoming mail for it is no longer accepted'];
+      steps.push({ sign: '-', path: ['domains', domain], lines, run });
     }
     return steps;
   },

@@ -33,11 +33,7 @@ export const rolesSection: Section = {
       if (isRole(rawName)) context.problem(path, 'this is a built-in role, which cannot be changed');
       return validate(context, path, inputSchema('roles.set', 'name'), rawName) ?? null;
     };
-    const entries = parseEntries(context, input, {
-      section: 'roles',
-      parseName,
-      schema: inputSchema('roles.set', 'permissions'),
-    });
+    const entries = parseEntries(context, 'roles', input, parseName, inputSchema('roles.set', 'permissions'));
     const steps: Step[] = [];
     for (const [name, { path, desired = [] }] of entries) {
       planned.roles.add(name);
@@ -48,12 +44,8 @@ export const rolesSection: Section = {
     }
     for (const name of namesToPrune(context, 'roles', all.keys(), entries)) {
       planned.roles.delete(name);
-      steps.push({
-        sign: '-',
-        path: ['roles', name],
-        lines: [],
-        run: (reason) => api.roles.remove.mutate({ name, reason }),
-      });
+      const run = (reason: string) => api.roles.remove.mutate({ name, reason });
+      steps.push({ sign: '-', path: ['roles', name], lines: [], run });
     }
     return steps;
   },
@@ -130,7 +122,7 @@ export const operatorsSection: Section = {
     const all = await currentOperators(api);
     const parseName = (rawName: string, path: Path) =>
       validate(context, path, inputSchema('operators.create', 'id'), rawName) ?? null;
-    const entries = parseEntries(context, input, { section: 'operators', parseName, schema: operatorSchema });
+    const entries = parseEntries(context, 'operators', input, parseName, operatorSchema);
     const result = new Map(all);
     const steps: Step[] = [];
     for (const [id, { path, desired }] of entries) {
@@ -155,12 +147,8 @@ export const operatorsSection: Section = {
     for (const id of namesToPrune(context, 'operators', enabled, entries)) {
       result.delete(id);
       const run = (reason: string) => api.operators.setEnabled.mutate({ id, enabled: false, reason });
-      steps.push({
-        sign: '-',
-        path: ['operators', id],
-        lines: ['is disabled, which invalidates their tokens; the name stays in the log'],
-        run,
-      });
+      const lines = ['is disabled, which invalidates their tokens; the name stays in the log'];
+      steps.push({ sign: '-', path: ['operators', id], lines, run });
     }
     if (![...result.values()].some(isAdministrator))
       context.problem(['operators'], 'no administrator of the whole gateway would be left: name one');

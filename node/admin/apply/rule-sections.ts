@@ -82,11 +82,7 @@ export const organisationRuleBooksSection: Section = {
   },
   async plan(input, context) {
     const parseName = (rawName: string, path: Path) => knownOrganisation(context, rawName, path);
-    const entries = parseEntries(context, input, {
-      section: 'organisationRuleBooks',
-      parseName,
-      schema: z.unknown(),
-    });
+    const entries = parseEntries(context, 'organisationRuleBooks', input, parseName, z.unknown());
     const steps: Step[] = [];
     for (const [name, { path, desired }] of entries)
       steps.push(...(await planRules(context, path, desired, name)));
@@ -151,19 +147,12 @@ export const connectionLimitsSection: Section = {
     const current = await currentLimits(api);
     const all = validate(context, path, inputSchema('door.setLimits', 'limits'), merge(current, input));
     if (!all) return [];
-    const dropped = namesToPrune(
-      context,
-      'connectionLimits',
-      Object.keys(current),
-      new Set(Object.keys(input as Mapping)),
-    );
+    const named = new Set(Object.keys(input as Mapping));
+    const dropped = namesToPrune(context, 'connectionLimits', Object.keys(current), named);
     const limits = { ...all, ...Object.fromEntries(dropped.map((name) => [name, null])) };
-    const lines = diff(
-      current,
-      Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null)),
-    );
-    return lines.length === 0
-      ? []
-      : [{ sign: '~', path, lines, run: (reason) => api.door.setLimits.mutate({ limits, reason }) }]; // legacy name
+    const after = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null));
+    const lines = diff(current, after);
+    const run = (reason: string) => api.door.setLimits.mutate({ limits, reason }); // legacy name
+    return lines.length === 0 ? [] : [{ sign: '~', path, lines, run }];
   },
 };

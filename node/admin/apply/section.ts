@@ -79,18 +79,16 @@ export function validate<T>(
   return undefined;
 }
 
-interface Entries<Value> {
-  readonly section: string;
-  /** Returns the canonical name, or null after reporting an invalid one. */
-  parseName(rawName: string, path: Path): string | null;
-  readonly schema: z.ZodType<Value>;
-}
-
-/** Parses a section that maps names to values. An entry without a value counts as an empty mapping. */
+/**
+ * Parses a section that maps names to values. An entry without a value counts as an empty mapping. `parseName` returns the canonical
+ * name, or null after reporting an invalid one.
+ */
 export function parseEntries<Value>(
   context: PlanContext,
+  section: string,
   input: unknown,
-  { section, parseName, schema }: Entries<Value>,
+  parseName: (rawName: string, path: Path) => string | null,
+  schema: z.ZodType<Value>,
 ): Map<string, { readonly path: Path; readonly desired: Value | undefined }> {
   const entries = new Map<string, { path: Path; desired: Value | undefined }>();
   if (!isMapping(input))

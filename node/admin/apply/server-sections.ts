@@ -83,12 +83,8 @@ export const keyServersSection: Section = {
     const path = ['keyServers'];
     const current = await currentSearch(api);
     const files = new Map<number, unknown>();
-    const desired = validate(
-      context,
-      path,
-      keySearchSchema,
-      merge(current, withoutPasswordFiles(context, input, files)),
-    );
+    const merged = merge(current, withoutPasswordFiles(context, input, files));
+    const desired = validate(context, path, keySearchSchema, merged);
     const lines = desired ? diff(current, desired) : [];
     if (!desired || lines.length === 0) return [];
     rejectLostEntries(context, [...path, 'sources'], current.sources, desired.sources);
@@ -99,13 +95,8 @@ export const keyServersSection: Section = {
       const { dn } = source.user;
       const before = current.sources.find(({ name }) => name === source.name);
       if (before?.kind === 'ldap' && before.server === source.server && before.user?.dn === dn) return source;
-      return {
-        ...source,
-        user: {
-          dn,
-          password: readPassword(context, [...path, 'sources', index, 'user'], files.get(index)) ?? '',
-        },
-      };
+      const password = readPassword(context, [...path, 'sources', index, 'user'], files.get(index)) ?? '';
+      return { ...source, user: { dn, password } };
     });
     const run = (reason: string) => api.keySearch.set.mutate({ search: { ...desired, sources }, reason });
     return [{ sign: '~', path, lines, run }];
@@ -145,11 +136,8 @@ export const timeStampServersSection: Section = {
   async plan(input, context) {
     const { api } = context;
     const all = await currentStampServers(api);
-    const entries = parseEntries(context, input, {
-      section: SECTION,
-      parseName: (url, path) => parseUrl(context, url, path),
-      schema: stampSchema,
-    });
+    const parseName = (rawName: string, path: Path) => parseUrl(context, rawName, path);
+    const entries = parseEntries(context, SECTION, input, parseName, stampSchema);
     const steps: Step[] = [];
     const none = { user: null, policy: null, trusted: [] };
     const servers = all.map(({ url }) => ({ url, ...none }));
@@ -190,25 +178,14 @@ export const timeStampServersSection: Section = {
           ? undefined
           : readPassword(context, path, desired.passwordFile);
       const input = { url, user, password, policy, trusted: file && { base64: file.base64 } };
-      steps.push({
-        sign: row ? '~' : '+',
-        path,
-        lines,
-        run: (reason) => api.timeStamps.set.mutate({ ...input, reason }),
-      });
+      const run = (reason: string) => api.timeStamps.set.mutate({ ...input, reason });
+      steps.push({ sign: row ? '~' : '+', path, lines, run });
     }
-    for (const url of namesToPrune(
-      context,
-      SECTION,
-      all.map((one) => one.url),
-      entries,
-    ))
-      steps.push({
-        sign: '-',
-        path: [SECTION, url],
-        lines: [],
-        run: (reason) => api.timeStamps.remove.mutate({ url, reason }),
-      });
+    const urls = all.map(({ url }) => url);
+    for (const url of namesToPrune(context, SECTION, urls, entries)) {
+      const run = (reason: string) => api.timeStamps.remove.mutate({ url, reason });
+      steps.push({ sign: '-', path: [SECTION, url], lines: [], run });
+    }
     return steps;
   },
 };

@@ -66,7 +66,7 @@ function domainSetting<Value>({ name, schema, set, remove, current, check }: Dom
       const all = new Map(await current(api));
       const parseName = (rawName: string, path: Path) =>
         rawName === ALL_DOMAINS || all.has(rawName) ? rawName : ownDomain(context, rawName, path);
-      const entries = parseEntries(context, input, { section: name, parseName, schema: z.unknown() });
+      const entries = parseEntries(context, name, input, parseName, z.unknown());
       const steps: Step[] = [];
       for (const [domain, { path, desired }] of entries) {
         const after = validate(context, path, schema, merge(all.get(domain), desired));
@@ -76,13 +76,10 @@ function domainSetting<Value>({ name, schema, set, remove, current, check }: Dom
         const run = (reason: string) => set(api, domain, after, reason);
         steps.push({ sign: all.has(domain) ? '~' : '+', path, lines, run });
       }
-      for (const domain of namesToPrune(context, name, all.keys(), entries))
-        steps.push({
-          sign: '-',
-          path: [name, domain],
-          lines: [],
-          run: (reason) => remove(api, domain, reason),
-        });
+      for (const domain of namesToPrune(context, name, all.keys(), entries)) {
+        const run = (reason: string) => remove(api, domain, reason);
+        steps.push({ sign: '-', path: [name, domain], lines: [], run });
+      }
       return steps;
     },
   };

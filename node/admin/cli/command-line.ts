@@ -29,18 +29,13 @@ export async function resolveCommand(words: readonly string[]): Promise<Resolved
   );
   const commands = await loadTopic(topic);
   const name = renamed ?? `${topic} ${second}`;
-  if (commands.has(name)) return { topic, commands, name, argv: words.slice(2), isImplicit: false };
+  const explicit = (name: string) => ({ topic, commands, name, argv: words.slice(2), isImplicit: false });
+  if (commands.has(name)) return explicit(name);
   const fallback = defaultCommand(topic);
   // `list` works in every topic that shows something, but `apply list` and `restore list` name a file.
   if (second === 'list' && !['apply', 'restore'].includes(topic)) {
     const list = TOPICS.get(topic)?.list;
-    return {
-      topic,
-      commands,
-      name: list ? `${topic} ${list}` : fallback,
-      argv: words.slice(2),
-      isImplicit: false,
-    };
+    return explicit(list ? `${topic} ${list}` : fallback);
   }
   return { topic, commands, name: fallback, argv: words.slice(1), isImplicit: true };
 }
@@ -79,13 +74,8 @@ export async function commandLine(words: readonly string[]): Promise<number> {
   const command = commands.get(name);
   // A word after the topic is either an argument of the default command or a mistyped subcommand.
   const word = isImplicit && commands.size > 1 ? argv[0]?.match(/^[^-].*/s)?.[0] : undefined;
-  const hint = (): string =>
-    word === undefined
-      ? ''
-      : suggestion(
-          word,
-          [...commands.keys()].flatMap((key) => key.split(' ').slice(1)),
-        );
+  const subcommands = [...commands.keys()].flatMap((key) => key.split(' ').slice(1));
+  const hint = (): string => (word === undefined ? '' : suggestion(word, subcommands));
   if (!command || (word !== undefined && !command.args))
     return fail(
       `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${hint()}`}`,

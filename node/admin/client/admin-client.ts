@@ -100,20 +100,12 @@ export function adminClient(
             if (response.statusCode === 401 && account !== null) throw new CommandFailed(BAD_CREDENTIALS);
             resolve(resultOf<T>(JSON.parse(Buffer.concat(chunks).toString('utf8'))));
           } catch (error) {
-            const known = error instanceof CommandFailed;
-            reject(
-              known
-                ? error
-                : new CommandFailed(
-                    `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`,
-                  ),
-            );
+            const invalid = `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`;
+            reject(error instanceof CommandFailed ? error : new CommandFailed(invalid));
           }
         });
       });
-      outgoing.on('error', () => {
-        reject(noGateway(layout));
-      });
+      outgoing.on('error', () => reject(noGateway(layout)));
       outgoing.end(body ?? undefined);
     });
   return {
@@ -121,10 +113,7 @@ export function adminClient(
       const search = input === undefined ? '' : `?input=${encodeURIComponent(JSON.stringify(input))}`;
       return call('GET', `/trpc/${procedure}${search}`, null);
     },
-    change: (procedure, input) => {
-      const body = JSON.stringify(input);
-      return call('POST', `/trpc/${procedure}`, body);
-    },
+    change: (procedure, input) => call('POST', `/trpc/${procedure}`, JSON.stringify(input)),
   };
 }
 

@@ -56,12 +56,8 @@ export const commands: Commands = {
         }),
       );
       const { actor, reason, ...columns } = EVENT_COLUMNS;
-      printRows(
-        context,
-        rows,
-        table(rows, { ...columns, subject: formatSubject, actor, reason }),
-        isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : [],
-      );
+      const lines = table(rows, { ...columns, subject: formatSubject, actor, reason });
+      printRows(context, rows, lines, isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : []);
     },
   }),
 

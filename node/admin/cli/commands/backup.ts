@@ -8,6 +8,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { type Commands, command, need, option, reason, type Values } from '../core/command.ts';
+import { listRows } from '../core/handlers.ts';
 import { formatTime, indent, table, writePrivate } from '../core/output.ts';
 import { digits, out } from '../core/values.ts';
 import { DEFAULT_REGION, describeProof, isStoreUrl, s3Options } from './restore.ts';
@@ -93,17 +94,11 @@ export const commands: Commands = {
 
   'backup list': command({
     summary: 'List the stored backups',
-    async run({ api, print }) {
-      const rows = await api.backups.stored.query();
-      print(
-        rows,
-        table(rows, {
-          'started (UTC)': (r) => formatTime(r.madeAtMs),
-          size: (r) => formatSize(r.sizeBytes),
-          name: (r) => r.name,
-        }),
-      );
-    },
+    run: listRows((api) => api.backups.stored.query(), {
+      'started (UTC)': (r) => formatTime(r.madeAtMs),
+      size: (r) => formatSize(r.sizeBytes),
+      name: (r) => r.name,
+    }),
   }),
 
   'backup create-key': command({
@@ -146,19 +141,13 @@ export const commands: Commands = {
     async run({ api, print }, input) {
       const { plan, signer } = await api.backups.state.query();
       const current = plan ?? DEFAULT_PLAN;
-      const {
-        everyHours = current.everyHours,
-        atHourUtc = current.atHourUtc,
-        keepDays = current.keepDays,
-        reason,
-      } = input;
       await api.backups.set.mutate({
         keys: plan && input.keys === undefined ? [...plan.keys] : need(input.keys, 'keys').split(','),
         target: mergeTarget(plan?.target, input),
-        everyHours: everyHours as Plan['everyHours'],
-        atHourUtc,
-        keepDays,
-        reason,
+        everyHours: (input.everyHours ?? current.everyHours) as Plan['everyHours'],
+        atHourUtc: input.atHourUtc ?? current.atHourUtc,
+        keepDays: input.keepDays ?? current.keepDays,
+        reason: input.reason,
       });
       print(
         { signer },

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import type { Output } from '#node/admin/client/api.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import { arg, type Commands, command, option, reason, required } from '../core/command.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import { formatDate, formatTime, singleLines, table, writePrivate } from '../core/output.ts';
 import { base64File, oneOf, out, passwordFile, serverCaFile, unchecked, valueType } from '../core/values.ts';
 
@@ -34,20 +35,14 @@ export const commands: Commands = {
   'ca list': command({
     summary: "List the gateway's own CAs and their CRLs",
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.authorities.list.query();
-      print(
-        rows,
-        table(rows, {
-          id: (r) => r.authorityId,
-          name: (r) => r.name,
-          state: describeState,
-          certificates: (r) => r.inUse,
-          expires: (r) => formatDate(r.notAfterMs),
-          'CRL expires': (r) => formatDate(r.list?.nextUpdateMs),
-        }),
-      );
-    },
+    run: listRows((api) => api.authorities.list.query(), {
+      id: (r) => r.authorityId,
+      name: (r) => r.name,
+      state: describeState,
+      certificates: (r) => r.inUse,
+      expires: (r) => formatDate(r.notAfterMs),
+      'CRL expires': (r) => formatDate(r.list?.nextUpdateMs),
+    }),
   }),
 
   'ca create': command({
@@ -125,10 +120,7 @@ export const commands: Commands = {
     summary: 'Cancel a CSR; its certificate can no longer be installed',
     args: { authorityId: arg('ID') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.authorities.dropRequest.mutate(input);
-      print({ authorityId: input.authorityId }, 'cancelled');
-    },
+    run: mutate((api) => api.authorities.dropRequest, 'cancelled'),
   }),
 
   'ca install': command({
@@ -143,20 +135,14 @@ export const commands: Commands = {
 
   'ca pending': command({
     summary: 'List CAs seen in signed mail that await a trust decision',
-    async run({ api, print }) {
-      const rows = await api.authorities.undecided.query();
-      print(
-        rows,
-        table(rows, {
-          id: (r) => r.id,
-          name: (r) => r.name,
-          messages: (r) => r.mails,
-          'first seen': (r) => formatDate(r.firstAtMs),
-          'last seen': (r) => formatDate(r.lastAtMs),
-          'used by': (r) => r.addresses.join(', '),
-        }),
-      );
-    },
+    run: listRows((api) => api.authorities.undecided.query(), {
+      id: (r) => r.id,
+      name: (r) => r.name,
+      messages: (r) => r.mails,
+      'first seen': (r) => formatDate(r.firstAtMs),
+      'last seen': (r) => formatDate(r.lastAtMs),
+      'used by': (r) => r.addresses.join(', '),
+    }),
   }),
 
   'ca trust': trustCommand('trusted', 'Trust a pending CA', 'its certificates are trusted from now on'),
@@ -218,9 +204,6 @@ export const commands: Commands = {
     summary: "Issue with the gateway's own CA again; existing certificates stay in use",
     args: { domain },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.issuers.remove.mutate(input);
-      print({ domain: input.domain }, 'done');
-    },
+    run: mutate((api) => api.issuers.remove, 'done'),
   }),
 };

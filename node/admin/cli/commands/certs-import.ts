@@ -31,6 +31,8 @@ type Job = Output<'imports.state'>;
 const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
 const POLL_MS = 500;
 const REJECTIONS_SHOWN = 20;
+const IMPORT_QUESTION =
+  'External certificates and keys are trusted as soon as they are imported. Import these?';
 
 const isRejected = ({ outcome }: Entry): boolean => outcome === 'refused';
 
@@ -139,12 +141,7 @@ export const bulkImportCommand = command({
       process.stderr.write(
         `\r${singleLines(formatPreview(await withAllEntries(api, id, job))).join('\n')}\n`,
       );
-      if (
-        !(await confirm(
-          'External certificates and keys are trusted as soon as they are imported. Import these?',
-        ))
-      )
-        return false;
+      if (!(await confirm(IMPORT_QUESTION))) return false;
     }
     const { id, job } = await runJob(api, bytes, { ...request, look: dryRun });
     if (out !== undefined)

@@ -18,6 +18,7 @@ import {
   required,
   search,
 } from '../core/command.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import {
   align,
   EVENT_COLUMNS,
@@ -28,7 +29,7 @@ import {
   table,
   writePrivate,
 } from '../core/output.ts';
-import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { integer, orEmpty, out, outputFile, passwordFile, unchecked, yesNo } from '../core/values.ts';
 import { bulkImportCommand, importCommand, lookupCommand } from './certs-import.ts';
 
@@ -62,22 +63,18 @@ export const listCertificates = (kind: 'own' | null, summary: string) =>
     options: { search, ...listOptions({ for: 'address', until: 'notAfterMs' }) },
     supportsAt: true,
     async run({ api, print, pastMs = Date.now() }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.certificates.list.query({ search: input.search, kind, technology: null, ...paging }),
+      const page = await fetchPages(input, (request) =>
+        api.certificates.list.query({ kind, technology: null, ...request }),
       );
-      print(
-        page,
-        table(page.rows, {
-          id: (r) => shortId(r.id),
-          kind: (r) => r.kind,
-          for: (r) => r.addresses.join(' ') || r.name,
-          usage: (r) => r.usage.join('+'),
-          algorithm: (r) => r.algorithm,
-          until: (r) => formatDate(r.notAfterMs),
-          state: (r) => describeState(r, pastMs),
-        }),
-        pageFooter(page),
-      );
+      printPage(print, page, {
+        id: (r) => shortId(r.id),
+        kind: (r) => r.kind,
+        for: (r) => r.addresses.join(' ') || r.name,
+        usage: (r) => r.usage.join('+'),
+        algorithm: (r) => r.algorithm,
+        until: (r) => formatDate(r.notAfterMs),
+        state: (r) => describeState(r, pastMs),
+      });
     },
   });
 
@@ -99,11 +96,8 @@ const assignmentCommand = (action: 'assign' | 'unassign', summary: string) =>
     options: { reason },
     async run({ api, print }, { to, reason, ...input }) {
       const id = await resolveId(api, input.id);
-      await (action === 'assign' ? api.certificates.assign : api.certificates.unassign).mutate({
-        id,
-        to,
-        reason,
-      });
+      const procedure = action === 'assign' ? api.certificates.assign : api.certificates.unassign;
+      await procedure.mutate({ id, to, reason });
       print({ id, to }, 'done');
     },
   });
@@ -119,16 +113,8 @@ export async function changeCertificate(
   print({ id }, 'done');
 }
 
-const FORMATS = [
-  'pem',
-  'der',
-  'p7b',
-  'openpgp-armored',
-  'openpgp-binary',
-  'p12',
-  'openpgp-secret',
-  'openpgp-revocation',
-] as const;
+const RECORDED_FORMATS = ['p12', 'openpgp-secret', 'openpgp-revocation'] as const;
+const FORMATS = ['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary', ...RECORDED_FORMATS] as const;
 
 export const commands: Commands = {
   'certs list': listCertificates(null, 'List internal and external certificates and keys'),
@@ -150,17 +136,11 @@ export const commands: Commands = {
   'certs incomplete-imports': command({
     summary: 'List interrupted bulk imports',
     details: 'Import the same file again to resume.',
-    async run({ api, print }) {
-      const rows = await api.imports.unfinished.query();
-      print(
-        rows,
-        table(rows, {
-          file: (r) => r.fileName,
-          started: (r) => formatTime(r.startedAtMs),
-          'files done': (r) => r.files,
-        }),
-      );
-    },
+    run: listRows((api) => api.imports.unfinished.query(), {
+      file: (r) => r.fileName,
+      started: (r) => formatTime(r.startedAtMs),
+      'files done': (r) => r.files,
+    }),
   }),
 
   'certs lookup': lookupCommand,
@@ -180,12 +160,7 @@ export const commands: Commands = {
       reason: reasonRequired('for the recorded formats'),
     },
     async run({ api, print }, { out, passwordFile: password = '', reason, ...input }) {
-      if (
-        input.format === 'p12' ||
-        input.format === 'openpgp-secret' ||
-        input.format === 'openpgp-revocation'
-      )
-        need(reason, 'reason');
+      if (RECORDED_FORMATS.some((format) => format === input.format)) need(reason, 'reason');
       const id = await resolveId(api, input.id);
       const isOpenPgp = id.startsWith('openpgp/');
       const format = input.format ?? (isOpenPgp ? 'openpgp-armored' : 'pem');
@@ -275,18 +250,12 @@ export const commands: Commands = {
     options: { search, ...listOptions({ address: 'address' }) },
     supportsAt: true,
     async run({ api, print }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.certificates.conflicts.query({ search: input.search, ...paging }),
-      );
-      print(
-        page,
-        table(page.rows, {
-          address: (r) => r.address,
-          received: (r) => r.came.id,
-          'in use': (r) => r.inUse?.id,
-        }),
-        pageFooter(page),
-      );
+      const page = await fetchPages(input, api.certificates.conflicts.query);
+      printPage(print, page, {
+        address: (r) => r.address,
+        received: (r) => r.came.id,
+        'in use': (r) => r.inUse?.id,
+      });
     },
   }),
 
@@ -299,19 +268,15 @@ export const commands: Commands = {
     },
     supportsAt: true,
     async run({ api, print }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.certificates.endings.query({ search: input.search, days: input.days, ...paging }),
+      const page = await fetchPages(input, (request) =>
+        api.certificates.endings.query({ days: input.days, ...request }),
       );
-      print(
-        page,
-        table(page.rows, {
-          expires: (r) => formatDate(r.endsAtMs),
-          type: (r) => r.what.replaceAll('-', ' '),
-          name: (r) => r.name,
-          action: (r) => EXPIRY_ACTIONS[r.what],
-        }),
-        pageFooter(page),
-      );
+      printPage(print, page, {
+        expires: (r) => formatDate(r.endsAtMs),
+        type: (r) => r.what.replaceAll('-', ' '),
+        name: (r) => r.name,
+        action: (r) => EXPIRY_ACTIONS[r.what],
+      });
     },
   }),
 
@@ -339,10 +304,7 @@ export const commands: Commands = {
     details: 'With +, the default, mail to name+tag@DOMAIN is encrypted for name@DOMAIN.',
     args: { domain: arg('DOMAIN'), mark: arg(unchecked(['+', '-', 'none'])) },
     options: { reason },
-    async run({ api, print }, { reason, ...change }) {
-      await api.certificates.chooseTagMark.mutate({ ...change, reason });
-      print(change, 'done');
-    },
+    run: mutate((api) => api.certificates.chooseTagMark, 'done'),
   }),
 
   'certs profile': command({

@@ -16,6 +16,7 @@ import {
   UsageError,
   type Values,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { align, formatDate, printable, table } from '../core/output.ts';
 import { defined, list, oneOf, onOff, out, passwordFile, unchecked, yesNo } from '../core/values.ts';
 
@@ -253,23 +254,17 @@ export const commands: Commands = {
     summary: 'Generate a new secret; the old one stays valid until dropped',
     args: secretArgs,
     options: { reason },
-    async run({ api, print }, { reason, ...secret }) {
-      await api.cloud.changeWord.mutate({ ...secret, reason });
-      print(
-        secret,
-        'changed; enter the new secret in the cloud service, then: sealgate cloud drop-old-secret',
-      );
-    },
+    run: mutate(
+      (api) => api.cloud.changeWord,
+      'changed; enter the new secret in the cloud service, then: sealgate cloud drop-old-secret',
+    ),
   }),
 
   'cloud drop-old-secret': command({
     summary: 'Stop accepting the previous secret',
     args: secretArgs,
     options: { reason },
-    async run({ api, print }, { reason, ...secret }) {
-      await api.cloud.dropOldWord.mutate({ ...secret, reason });
-      print(secret, 'dropped');
-    },
+    run: mutate((api) => api.cloud.dropOldWord, 'dropped'),
   }),
 
   'cloud remove': command({

@@ -145,7 +145,7 @@ async function cancelDeparture(
 async function removeMember(
   context: CommandContext,
   nameOrId: string | null,
-  { allowPair, withoutDrain, cancel, dryRun, reason }: Values<typeof removeOptions>,
+  { allowPair: toPair, withoutDrain, cancel, dryRun, reason }: Values<typeof removeOptions>,
 ): Promise<void> {
   const { api, print } = context;
   const status = await api.cluster.status.query();
@@ -157,12 +157,7 @@ async function removeMember(
   need(reason, 'reason');
   if (cancel) return cancelDeparture(context, member, reason);
   for (const warning of warnings) console.error(warning);
-  const { leaves } = await api.cluster.takeOut.mutate({
-    member: node,
-    toPair: allowPair,
-    withoutDrain,
-    reason,
-  });
+  const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
   if (leaves) await followDeparture(api, member);
   print(
     { member: node, steps, done: true },

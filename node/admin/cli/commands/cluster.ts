@@ -189,19 +189,9 @@ const warningsOf = ({ members, warnings }: Status): string[] => [
 const megabytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
 
 function formatStatus(status: Status): Lines {
-  const {
-    clusterId,
-    generation,
-    members,
-    external,
-    writable,
-    reason,
-    room: storage,
-    departure,
-    replacement,
-  } = status;
+  const { members, external, room: storage, departure, replacement } = status;
   return [
-    `cluster ${clusterId}, generation ${generation}`,
+    `cluster ${status.clusterId}, generation ${status.generation}`,
     table(members, {
       name: (m) => (m.isSelf ? `${m.name} (here)` : m.name),
       node: (m) => m.node,
@@ -216,7 +206,7 @@ function formatStatus(status: Status): Lines {
       '': (m) => (m.spoolOwner === m.node ? '' : `mail taken over by ${m.spoolOwner}`),
     }),
     external !== '' && `database: ${external}`,
-    writable ? 'changes can be made' : `!! no changes can be made: ${reason}`,
+    status.writable ? 'changes can be made' : `!! no changes can be made: ${status.reason}`,
     storage &&
       `etcd holds the events after ${storage.floor} up to ${storage.head}: ${megabytes(storage.bytes)} MB of ${megabytes(storage.quotaBytes)} MB`,
     departure && describeDeparture(departure),

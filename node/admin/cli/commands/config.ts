@@ -138,11 +138,8 @@ export const formatSettingChanges = (changes: Output<'settings.preview'>['differ
 /** A change may restart the process that serves the admin API. Returns the outcome once it is back. */
 export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome> {
   if (outcome.kind !== 'restarting') return outcome;
-  for (
-    const deadline = performance.now() + RESTART_TIMEOUT_MS;
-    performance.now() < deadline;
-    await sleep(POLL_MS)
-  ) {
+  const deadline = performance.now() + RESTART_TIMEOUT_MS;
+  for (; performance.now() < deadline; await sleep(POLL_MS)) {
     const state = await api.settings.state.query().catch(() => null);
     if (state === null || state.isRestarting) continue;
     const problem = state.last?.problem ?? '';
@@ -174,13 +171,8 @@ function fileProblems({ send, fetch }: Settings): Lines {
     }
   };
   return [
-    send.routes.map((route) =>
-      check(
-        `passwordFile of the route for ${route.domain}`,
-        route.passwordFile,
-        readPasswordFile,
-        'its mail waits',
-      ),
+    send.routes.map(({ domain, passwordFile }) =>
+      check(`passwordFile of the route for ${domain}`, passwordFile, readPasswordFile, 'its mail waits'),
     ),
     check('fetch.proxy.passwordFile', fetch.proxy?.passwordFile, readPasswordFile, 'outgoing requests fail'),
     check('fetch.tlsCaFile', fetch.tlsCaFile, readCaFile, 'outgoing requests fail'),

@@ -1,6 +1,7 @@
 /** `sealgate delegates`: who receives the mail of an absent user, and for how long. */
 import { arg, type Commands, command, flag, option, reason, required, UsageError } from '../core/command.ts';
-import { formatTime, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { formatTime } from '../core/output.ts';
 
 const DAY = /^(\d{4})-(\d{2})-(\d{2})$/;
 
@@ -20,20 +21,14 @@ export const commands: Commands = {
   'delegates list': command({
     summary: 'List current and future delegations',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.deputies.list.query();
-      print(
-        rows,
-        table(rows, {
-          absent: (r) => r.address,
-          delegate: (r) => r.deputy,
-          from: (r) => formatTime(r.fromMs),
-          until: (r) => formatTime(r.untilMs),
-          'delivered to': (r) => (r.keepsMail ? 'both' : 'delegate only'),
-          'private mail': (r) => (r.withPrivate ? 'yes' : 'no'),
-        }),
-      );
-    },
+    run: listRows((api) => api.deputies.list.query(), {
+      absent: (r) => r.address,
+      delegate: (r) => r.deputy,
+      from: (r) => formatTime(r.fromMs),
+      until: (r) => formatTime(r.untilMs),
+      'delivered to': (r) => (r.keepsMail ? 'both' : 'delegate only'),
+      'private mail': (r) => (r.withPrivate ? 'yes' : 'no'),
+    }),
   }),
 
   'delegates add': command({
@@ -67,9 +62,6 @@ export const commands: Commands = {
     summary: 'End the delegation of an absent user now',
     args: { address: arg('ADDRESS') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.deputies.dismiss.mutate(input);
-      print({ address: input.address }, 'ended');
-    },
+    run: mutate((api) => api.deputies.dismiss, 'ended'),
   }),
 };

@@ -1,6 +1,7 @@
 /** `sealgate demo`: the mailbox that captures outgoing mail in demo mode, and the demo recipient. */
 import { arg, type Commands, command, flag } from '../core/command.ts';
-import { formatTime, printable, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { formatTime, printable } from '../core/output.ts';
 import { oneOf } from '../core/values.ts';
 
 const id = arg('ID');
@@ -8,20 +9,14 @@ const id = arg('ID');
 export const commands: Commands = {
   'demo list': command({
     summary: 'List the messages that the gateway has sent in demo mode',
-    async run({ api, print }) {
-      const rows = await api.mailbox.list.query();
-      print(
-        rows,
-        table(rows, {
-          id: (r) => r.id,
-          time: (r) => formatTime(r.arrivedAtMs),
-          sender: (r) => r.sender,
-          recipients: (r) => r.recipients.join(' '),
-          protection: (r) => r.protection,
-          subject: (r) => r.subject,
-        }),
-      );
-    },
+    run: listRows((api) => api.mailbox.list.query(), {
+      id: (r) => r.id,
+      time: (r) => formatTime(r.arrivedAtMs),
+      sender: (r) => r.sender,
+      recipients: (r) => r.recipients.join(' '),
+      protection: (r) => r.protection,
+      subject: (r) => r.subject,
+    }),
   }),
 
   'demo show': command({
@@ -43,19 +38,13 @@ export const commands: Commands = {
   'demo send': command({
     summary: 'Send a sample message to the demo recipient',
     args: { technology: arg(oneOf(['smime', 'openpgp'])) },
-    async run({ api, print }, input) {
-      await api.mailbox.sendSample.mutate(input);
-      print(input, 'sent; see: sealgate demo');
-    },
+    run: mutate((api) => api.mailbox.sendSample, 'sent; see: sealgate demo'),
   }),
 
   'demo reply': command({
     summary: 'Make the demo recipient send an encrypted reply',
     args: { id },
-    async run({ api, print }, input) {
-      await api.mailbox.answerEncrypted.mutate(input);
-      print(input, 'replied; see: sealgate demo');
-    },
+    run: mutate((api) => api.mailbox.answerEncrypted, 'replied; see: sealgate demo'),
   }),
 
   'demo clear': command({

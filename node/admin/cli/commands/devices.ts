@@ -14,6 +14,7 @@ import {
   UsageError,
   type Values,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { flatten, formatTime, table } from '../core/output.ts';
 import {
   defined,
@@ -244,9 +245,6 @@ export const commands: Commands = {
     summary: 'Remove a device with its passwords and certificates',
     args: { name },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.devices.remove.mutate(input);
-      print({ name: input.name }, 'removed');
-    },
+    run: mutate((api) => api.devices.remove, 'removed'),
   }),
 };

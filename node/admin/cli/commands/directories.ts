@@ -20,6 +20,7 @@ import {
   reason,
   UsageError,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import {
   flatten,
   formatTime,
@@ -119,11 +120,8 @@ export const commands: Commands = {
     options: directoryOptions,
     async run(context, input) {
       const current = await getSettings(context.api, input.name);
-      await saveSettings(
-        context,
-        mergeDirectory({ ...current, servers: input.servers ?? current.servers }, input),
-        input.reason,
-      );
+      const servers = input.servers ?? current.servers;
+      await saveSettings(context, mergeDirectory({ ...current, servers }, input), input.reason);
     },
   }),
 
@@ -194,17 +192,14 @@ export const commands: Commands = {
       ),
       reason,
     },
-    async run(
-      { api, print },
-      { name, state, partners, cacheMinutes, lastKnownHours, waitMinutes, ifUnavailable, reason },
-    ) {
+    async run({ api, print }, { name, state, partners, reason, ...input }) {
       const current = await getSettings(api, name);
       const changes = defined({
-        answerMinutes: cacheMinutes,
-        lastKnownHours,
-        waitMinutes,
+        answerMinutes: input.cacheMinutes,
+        lastKnownHours: input.lastKnownHours,
+        waitMinutes: input.waitMinutes,
         partners: partners === 'none' ? [] : partners?.split(',').map((one) => one.trim()),
-        otherwise: ifUnavailable,
+        otherwise: input.ifUnavailable,
       });
       const result = state ? directoryLookupSchema.safeParse({ ...current.lookup, ...changes }) : null;
       const issue = result?.error?.issues[0];
@@ -219,10 +214,7 @@ export const commands: Commands = {
     summary: 'Stop synchronising; users, seats and lists are kept',
     args: { name },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.directories.remove.mutate(input);
-      print({ name: input.name }, 'removed');
-    },
+    run: mutate((api) => api.directories.remove, 'removed'),
   }),
 };
 

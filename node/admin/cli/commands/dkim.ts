@@ -10,6 +10,7 @@ import {
   reason,
   UsageError,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { defined, splitList, yesNo } from '../core/values.ts';
 
@@ -101,10 +102,7 @@ export const commands: Commands = {
     summary: 'Stop signing for a domain',
     args: { domain },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.dkim.stop.mutate(input);
-      print({ done: true }, 'stopped; keep the DNS records for two weeks');
-    },
+    run: mutate((api) => api.dkim.stop, 'stopped; keep the DNS records for two weeks', { done: true }),
   }),
 
   'dkim revoke': command({

@@ -1,5 +1,6 @@
 /** `sealgate domains`: mail domains and their shared keys. */
 import { arg, type Commands, command, option, optionalReason, reason } from '../core/command.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { renamed, technology, unchecked, yesNo } from '../core/values.ts';
 import { fetchSharedRuleWarnings } from './organisations.ts';
@@ -10,20 +11,14 @@ export const commands: Commands = {
   'domains list': command({
     summary: 'List mail domains',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.people.domains.query();
-      print(
-        rows,
-        table(rows, {
-          domain: (r) => r.domain,
-          users: (r) => r.people,
-          language: (r) => r.language,
-          recipients: (r) => r.recipientCheck,
-          keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),
-          since: (r) => formatTime(r.sinceMs),
-        }),
-      );
-    },
+    run: listRows((api) => api.people.domains.query(), {
+      domain: (r) => r.domain,
+      users: (r) => r.people,
+      language: (r) => r.language,
+      recipients: (r) => r.recipientCheck,
+      keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),
+      since: (r) => formatTime(r.sinceMs),
+    }),
   }),
 
   'domains add': command({
@@ -45,20 +40,14 @@ export const commands: Commands = {
     summary: 'Remove a mail domain and stop accepting incoming mail for it',
     args: { domain },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.people.removeDomain.mutate(input);
-      print({ domain: input.domain }, 'removed');
-    },
+    run: mutate((api) => api.people.removeDomain, 'removed'),
   }),
 
   'domains language': command({
     summary: "Set the language of notices and reports to a domain's users",
     args: { domain, language: arg(unchecked(['en', 'de', 'nl', 'fr'])) },
     options: { reason: optionalReason },
-    async run({ api, print }, { reason, ...change }) {
-      await api.people.setDomainLanguage.mutate({ ...change, reason });
-      print(change, 'changed');
-    },
+    run: mutate((api) => api.people.setDomainLanguage, 'changed'),
   }),
 
   'domains recipients': command({
@@ -67,20 +56,14 @@ export const commands: Commands = {
       '`mail-server` accepts the addresses that your mail server knows, `users` accepts the users of this gateway, and `none` accepts any address.',
     args: { domain, check: arg(renamed(unchecked(['mail-server', 'people', 'none']), { people: 'users' })) },
     options: { reason: optionalReason },
-    async run({ api, print }, { reason, ...change }) {
-      await api.people.setRecipientCheck.mutate({ ...change, reason });
-      print(change, 'changed');
-    },
+    run: mutate((api) => api.people.setRecipientCheck, 'changed'),
   }),
 
   'domains publish': command({
     summary: "Choose whether the key server publishes the users' public keys",
     args: { domain, published: arg(yesNo) },
     options: { reason: optionalReason },
-    async run({ api, print }, { reason, ...change }) {
-      await api.people.setPublished.mutate({ ...change, reason });
-      print(change, 'changed');
-    },
+    run: mutate((api) => api.people.setPublished, 'changed'),
   }),
 
   'domains keys': command({
@@ -119,9 +102,6 @@ export const commands: Commands = {
     summary: 'Stop signing with and publishing domain keys; they still decrypt',
     args: { domain },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.domainKeys.retire.mutate(input);
-      print({ domain: input.domain }, 'retired');
-    },
+    run: mutate((api) => api.domainKeys.retire, 'retired'),
   }),
 };

@@ -95,13 +95,8 @@ export const commands: Commands = {
     options: { out },
     async run(context, { out }) {
       const der = await withHsm(context, (hsm) => hsm.wrappingKey({}));
-      writeFileSync(
-        out,
-        createPublicKey({ key: Buffer.from(der), type: 'spki', format: 'der' }).export({
-          type: 'spki',
-          format: 'pem',
-        }),
-      );
+      const key = createPublicKey({ key: Buffer.from(der), type: 'spki', format: 'der' });
+      writeFileSync(out, key.export({ type: 'spki', format: 'pem' }));
       const sha256 = keyFingerprint(der);
       context.print({ out, sha256 }, `written: ${out}`, `SHA-256: ${sha256}`);
     },

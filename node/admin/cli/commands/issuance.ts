@@ -12,7 +12,8 @@ import {
   UsageError,
   type Values,
 } from '../core/command.ts';
-import { formatTime, plural, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { formatTime, plural } from '../core/output.ts';
 import { digits, unchecked } from '../core/values.ts';
 
 type Profile = Input<'issuance.setProfile'>['profile'];
@@ -42,23 +43,14 @@ export const commands: Commands = {
   'profiles list': command({
     summary: 'List certificate profiles by mail domain; * covers all others',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.issuance.profiles.query();
-      print(
-        rows,
-        table(
-          rows.map(({ domain, profile }) => ({ domain, ...profile })),
-          {
-            domain: (p) => p.domain,
-            'valid for': (p) => `${p.validityDays} days`,
-            key: (p) => p.key,
-            certificates: (p) => p.certificates,
-            'post-quantum': (p) => p.postQuantum,
-            organisation: ({ organization: o }) => o && `${o.name} (${o.identifier})`,
-          },
-        ),
-      );
-    },
+    run: listRows((api) => api.issuance.profiles.query(), {
+      domain: (r) => r.domain,
+      'valid for': (r) => `${r.profile.validityDays} days`,
+      key: (r) => r.profile.key,
+      certificates: (r) => r.profile.certificates,
+      'post-quantum': (r) => r.profile.postQuantum,
+      organisation: ({ profile: { organization: o } }) => o && `${o.name} (${o.identifier})`,
+    }),
   }),
 
   'profiles set': command({
@@ -82,12 +74,7 @@ export const commands: Commands = {
       const current =
         (await api.issuance.profiles.query()).find((row) => row.domain === domain)?.profile ??
         DEFAULT_PROFILE;
-      const {
-        days: validityDays = current.validityDays,
-        key = current.key,
-        certificates = current.certificates,
-        postQuantum = current.postQuantum,
-      } = input;
+      const postQuantum = input.postQuantum ?? current.postQuantum;
       const organization =
         name === undefined
           ? current.organization
@@ -97,9 +84,9 @@ export const commands: Commands = {
               country: need(input.country, 'country'),
             };
       const profile = {
-        validityDays,
-        key,
-        certificates,
+        validityDays: input.days ?? current.validityDays,
+        key: input.key ?? current.key,
+        certificates: input.certificates ?? current.certificates,
         organization: name === '-' ? null : organization,
         ...(postQuantum !== 'none' && { postQuantum }),
       } as Profile;
@@ -112,10 +99,7 @@ export const commands: Commands = {
     summary: 'Remove a profile',
     args: { domain },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.issuance.removeProfile.mutate(input);
-      print({ domain: input.domain }, 'done');
-    },
+    run: mutate((api) => api.issuance.removeProfile, 'done'),
   }),
 
   'reissue status': command({
@@ -179,10 +163,7 @@ export const commands: Commands = {
   'reissue pause': command({
     summary: 'Pause the reissue',
     options: { reason },
-    async run({ api, print }, input) {
-      await api.issuance.pauseReissue.mutate(input);
-      print({}, 'done');
-    },
+    run: mutate((api) => api.issuance.pauseReissue, 'done', {}),
   }),
 
   'reissue resume': command({
@@ -197,9 +178,6 @@ export const commands: Commands = {
   'reissue cancel': command({
     summary: 'Cancel the reissue; new certificates stay, and no more are revoked',
     options: { reason },
-    async run({ api, print }, input) {
-      await api.issuance.cancelReissue.mutate(input);
-      print({}, 'done');
-    },
+    run: mutate((api) => api.issuance.cancelReissue, 'done', {}),
   }),
 };

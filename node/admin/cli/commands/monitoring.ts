@@ -4,6 +4,7 @@ import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { arg, type Commands, command, flag, option, reason, UsageError } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, indent, printable, table } from '../core/output.ts';
 import { base64File, defined, unchecked } from '../core/values.ts';
 import { formatLimit } from './connection-rules.ts';
@@ -118,10 +119,7 @@ export const commands: Commands = {
     summary: 'Remove an alert channel',
     args: { name: arg('NAME') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.alarms.removeChannel.mutate(input);
-      print({ name: input.name }, 'done');
-    },
+    run: mutate((api) => api.alarms.removeChannel, 'done'),
   }),
 
   'alerts test': command({

@@ -12,7 +12,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { formatTime, indent } from '../core/output.ts';
-import { splitList, valueType, yesNo } from '../core/values.ts';
+import { number, splitList, valueType, yesNo } from '../core/values.ts';
 
 type View = Output<'network.view'>;
 
@@ -99,10 +99,7 @@ export const commands: Commands = {
       dns: option(listOrNone('ADDRESS'), 'DNS servers'),
       search: option(listOrNone('DOMAIN'), 'DNS search domains'),
       timeServers: option(listOrNone('HOST'), 'NTP servers'),
-      seconds: option(
-        valueType('N', (text) => Number(text)),
-        'Time until the change is rolled back (default: 300)',
-      ),
+      seconds: option(number, 'Time until the change is rolled back (default: 300)'),
       reason,
     },
     async run({ api, print }, input) {

@@ -11,6 +11,7 @@ import {
   optionalReason,
   required,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { orEmpty, unchecked, yamlFile } from '../core/values.ts';
 
 type Template = Input<'notices.setTemplate'>['template'];
@@ -89,9 +90,6 @@ export const commands: Commands = {
     summary: "Reset a domain's texts to the default ones",
     args: { domain: arg('DOMAIN') },
     options: { reason: optionalReason },
-    async run({ api, print }, input) {
-      await api.notices.removeTemplate.mutate(input);
-      print({ domain: input.domain }, 'removed');
-    },
+    run: mutate((api) => api.notices.removeTemplate, 'removed'),
   }),
 };

@@ -12,6 +12,7 @@ import {
   required,
   UsageError,
 } from '../core/command.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import { table } from '../core/output.ts';
 import { list, splitList, valueType } from '../core/values.ts';
 import { sessionTable } from './sign-in.ts';
@@ -42,18 +43,12 @@ export const commands: Commands = {
   'operators list': command({
     summary: 'List operators and their roles',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.operators.list.query();
-      print(
-        rows,
-        table(rows, {
-          id: (r) => r.id,
-          name: (r) => r.name,
-          roles: (r) => [...r.roles, ...(r.ownRoles ?? [])].join(' '),
-          state: (r) => (r.enabled ? (r.mustChange ? 'must set a password' : 'enabled') : 'disabled'),
-        }),
-      );
-    },
+    run: listRows((api) => api.operators.list.query(), {
+      id: (r) => r.id,
+      name: (r) => r.name,
+      roles: (r) => [...r.roles, ...(r.ownRoles ?? [])].join(' '),
+      state: (r) => (r.enabled ? (r.mustChange ? 'must set a password' : 'enabled') : 'disabled'),
+    }),
   }),
 
   'operators add': command({
@@ -98,10 +93,7 @@ export const commands: Commands = {
     summary: 'Make an operator sign in through the identity provider',
     args: { id },
     options: { subject: required('SUBJECT', "The operator's subject at the provider"), reason },
-    async run({ api, print }, input) {
-      await api.signIn.bind.mutate(input);
-      print({ done: true }, 'done');
-    },
+    run: mutate((api) => api.signIn.bind, 'done', { done: true }),
   }),
 
   'operators unbind': command({
@@ -186,9 +178,6 @@ export const commands: Commands = {
     summary: 'Remove a custom role that no operator has',
     args: { name: arg('NAME') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.roles.remove.mutate(input);
-      print({ name: input.name }, 'removed');
-    },
+    run: mutate((api) => api.roles.remove, 'removed'),
   }),
 };

@@ -1,6 +1,7 @@
 /** `sealgate organisations`: the tenants that share this cluster. */
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, optionalReason, reason } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { type Lines, table } from '../core/output.ts';
 
 /** Under the common rules, an organisation's mail may be visible to another organisation. */
@@ -41,20 +42,14 @@ export const commands: Commands = {
     details: 'NAME consists of lower-case letters, digits and hyphens.',
     args: { name: arg('NAME') },
     options: { reason: optionalReason },
-    async run({ api, print }, input) {
-      await api.organisations.add.mutate(input);
-      print({ name: input.name }, 'added');
-    },
+    run: mutate((api) => api.organisations.add, 'added'),
   }),
 
   'organisations remove': command({
     summary: 'Remove an organisation that has no domains or operators',
     args: { name: arg('NAME') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.organisations.remove.mutate(input);
-      print({ name: input.name }, 'removed');
-    },
+    run: mutate((api) => api.organisations.remove, 'removed'),
   }),
 
   'organisations assign-domain': command({

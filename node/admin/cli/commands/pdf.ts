@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import type { Api, Input } from '#node/admin/client/api.ts';
+import type { Input } from '#node/admin/client/api.ts';
 import {
   arg,
   type Commands,
@@ -11,15 +11,15 @@ import {
   option,
   optionalArg,
   optionalReason,
-  type Parameter,
   reason,
   required,
   search,
   UsageError,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
-import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
-import { orEmpty, outputFile, unchecked, valueType, yamlFile } from '../core/values.ts';
+import { fetchPages, listOptions, printPage } from '../core/paging.ts';
+import { number, orEmpty, outputFile, unchecked, valueType, yamlFile } from '../core/values.ts';
 import { previewOptions, savedTemplate, templateDomain } from './notices.ts';
 
 type Template = Input<'pdf.setTemplate'>['template'];
@@ -36,21 +36,6 @@ const logoFile = valueType('FILE', (path) => {
   return { type: isPng ? 'image/png' : 'image/jpeg', base64: bytes.toString('base64') } as const;
 });
 
-const pairCommand = (
-  summary: string,
-  reason: Parameter<string>,
-  procedure: (api: Api) => Api['pdf']['reset' | 'resendNotice' | 'unlock'],
-) =>
-  command({
-    summary,
-    args: { recipient },
-    options: { sender, reason },
-    async run({ api, print }, input) {
-      await procedure(api).mutate(input);
-      print({ done: true }, 'done');
-    },
-  });
-
 export const commands: Commands = {
   'pdf list': command({
     summary: 'List pairs of sender and recipient, and the state of their passwords',
@@ -66,21 +51,15 @@ export const commands: Commands = {
     },
     supportsAt: true,
     async run({ api, print }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.pdf.pairs.query({ search: input.search, ...paging }),
-      );
-      print(
-        page,
-        table(page.rows, {
-          sender: (r) => r.sender,
-          recipient: (r) => r.recipient,
-          state: (r) => (r.lockedUntilMs === null ? r.state : `${r.state}, locked`),
-          origin: (r) => r.origin,
-          since: (r) => formatTime(r.sinceMs),
-          expires: (r) => formatTime(r.expiresAtMs),
-        }),
-        pageFooter(page),
-      );
+      const page = await fetchPages(input, api.pdf.pairs.query);
+      printPage(print, page, {
+        sender: (r) => r.sender,
+        recipient: (r) => r.recipient,
+        state: (r) => (r.lockedUntilMs === null ? r.state : `${r.state}, locked`),
+        origin: (r) => r.origin,
+        since: (r) => formatTime(r.sinceMs),
+        expires: (r) => formatTime(r.expiresAtMs),
+      });
     },
   }),
 
@@ -111,10 +90,7 @@ export const commands: Commands = {
     args: { recipient },
     options: {
       sender,
-      number: required(
-        valueType('N', (text) => Number(text)),
-        'Its number in `pdf history`',
-      ),
+      number: required(number, 'Its number in `pdf history`'),
       reason,
     },
     async run({ api, print }, input) {
@@ -123,17 +99,26 @@ export const commands: Commands = {
     },
   }),
 
-  'pdf reset': pairCommand("Use a new password for the pair's next message", reason, (api) => api.pdf.reset),
-  'pdf resend-notice': pairCommand(
-    'Send the password to the sender again',
-    optionalReason,
-    (api) => api.pdf.resendNotice,
-  ),
-  'pdf unlock': pairCommand(
-    'Unlock a recipient after too many failed sign-ins',
-    reason,
-    (api) => api.pdf.unlock,
-  ),
+  'pdf reset': command({
+    summary: "Use a new password for the pair's next message",
+    args: { recipient },
+    options: { sender, reason },
+    run: mutate((api) => api.pdf.reset, 'done', { done: true }),
+  }),
+
+  'pdf resend-notice': command({
+    summary: 'Send the password to the sender again',
+    args: { recipient },
+    options: { sender, reason: optionalReason },
+    run: mutate((api) => api.pdf.resendNotice, 'done', { done: true }),
+  }),
+
+  'pdf unlock': command({
+    summary: 'Unlock a recipient after too many failed sign-ins',
+    args: { recipient },
+    options: { sender, reason },
+    run: mutate((api) => api.pdf.unlock, 'done', { done: true }),
+  }),
 
   'pdf policy': command({
     summary: 'Print the PDF policy as YAML',
@@ -150,10 +135,7 @@ export const commands: Commands = {
     details: 'Omitted settings are reset to their defaults.',
     args: { policy: arg(yamlFile<Input<'pdf.setPolicy'>['policy']>()) },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.pdf.setPolicy.mutate(input);
-      print({ done: true }, 'done');
-    },
+    run: mutate((api) => api.pdf.setPolicy, 'done', { done: true }),
   }),
 
   'pdf templates': command({
@@ -161,14 +143,11 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const rows = await api.pdf.templates.query();
-      print(
-        rows,
-        stringify(
-          Object.fromEntries(
-            rows.map(({ domain, template }) => [domain, { ...template, logo: template.logo?.type ?? null }]),
-          ),
-        ).trimEnd(),
-      );
+      const entries = rows.map(({ domain, template }) => [
+        domain,
+        { ...template, logo: template.logo?.type ?? null },
+      ]);
+      print(rows, stringify(Object.fromEntries(entries)).trimEnd());
     },
   }),
 
@@ -209,10 +188,7 @@ export const commands: Commands = {
     summary: "Reset a domain's PDF template",
     args: { domain: arg('DOMAIN') },
     options: { reason: optionalReason },
-    async run({ api, print }, input) {
-      await api.pdf.removeTemplate.mutate(input);
-      print({ domain: input.domain }, 'removed');
-    },
+    run: mutate((api) => api.pdf.removeTemplate, 'removed'),
   }),
 
   'pdf stats': command({

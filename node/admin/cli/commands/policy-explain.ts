@@ -100,25 +100,17 @@ type Decision = Output<'policy.explain'>[number];
 const formatKey = (label: string, key: Decision['copies'][number]['signsWith']): Lines =>
   key && `    ${label} ${[key.name, key.issuer, key.fingerprint].filter(Boolean).join(', ')}`;
 
-const formatDecision = ({
-  recipient,
-  direction,
-  rule,
-  actions,
-  copies,
-  reasons,
-  ...decision
-}: Decision): Lines => [
-  `${recipient} (${direction}): ${formatResult(decision)}`,
-  `  rule: ${rule ?? 'none'}`,
-  indent('  ', actions),
-  copies.map((copy) => [
+const formatDecision = (decision: Decision): Lines => [
+  `${decision.recipient} (${decision.direction}): ${formatResult(decision)}`,
+  `  rule: ${decision.rule ?? 'none'}`,
+  indent('  ', decision.actions),
+  decision.copies.map((copy) => [
     `  → ${copy.deliverTo}: ${formatResult(copy)}`,
     formatKey('encrypted for', copy.encryptsWith),
     formatKey('signed by', copy.signsWith),
     copy.header?.map(({ name, value }) => printable(`    | ${name}: ${value}`)),
   ]),
-  reasons.map((evaluation) => formatRuleEvaluation({ ...evaluation, holds: evaluation.matched })),
+  decision.reasons.map((evaluation) => formatRuleEvaluation({ ...evaluation, holds: evaluation.matched })),
 ];
 
 const mark = (holds: boolean): string => (holds ? '✓' : '·');

@@ -218,26 +218,18 @@ export const commands: Commands = {
           oldest: (d) => formatTime(d.oldestMs),
           'last reply': (d) => d.lastAnswer,
         });
-        return printRows(
-          context,
-          domains,
-          lines,
-          flatten([
-            hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
-            silent.map(unreachable),
-          ]),
-        );
+        const gaps = flatten([
+          hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
+          silent.map(unreachable),
+        ]);
+        return printRows(context, domains, lines, gaps);
       }
       const order = sortOrder(input);
       const { rows, gaps, isCluster } = await fetchMessages(all, (paging) =>
         api.queue.queuedEverywhere.query({ ...filters, order, ...paging }),
       );
-      printRows(
-        context,
-        rows,
-        table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) }),
-        gaps,
-      );
+      const lines = table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) });
+      printRows(context, rows, lines, gaps);
     },
   }),
 
@@ -376,10 +368,8 @@ export const commands: Commands = {
       off: flag('Stop sending the digest'),
       reason: optionalReason,
     },
-    async run(
-      { api, print },
-      { at, to, zone = Intl.DateTimeFormat().resolvedOptions().timeZone, off, reason },
-    ) {
+    async run({ api, print }, { at, to, off, reason, ...input }) {
+      const zone = input.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
       if (off) await api.queue.setDigest.mutate({ settings: null, reason });
       else if (at !== undefined && to)
         await api.queue.setDigest.mutate({ settings: { time: at, zone, to }, reason });

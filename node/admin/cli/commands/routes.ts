@@ -2,6 +2,7 @@
 
 import { Resolver } from 'node:dns/promises';
 import { parseMailbox } from '#domain/formats/address/address.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { arg, type Commands, command, option, UsageError } from '../core/command.ts';
@@ -116,10 +117,10 @@ async function describeHop({ host, mx, port }: RouteExplanation['hops'][number])
 }
 
 const UNITS = [
-  [86_400_000, 'd'],
-  [3_600_000, 'h'],
-  [60_000, 'min'],
-  [1000, 's'],
+  [DAY_MS, 'd'],
+  [HOUR_MS, 'h'],
+  [MINUTE_MS, 'min'],
+  [SECOND_MS, 's'],
 ] as const;
 
 function formatDuration(ms: number): string {

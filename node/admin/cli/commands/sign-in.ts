@@ -3,6 +3,7 @@
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Commands, command, option, reason, required, UsageError } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, plural, table } from '../core/output.ts';
 import { onOff, valueType } from '../core/values.ts';
 
@@ -100,10 +101,7 @@ export const commands: Commands = {
   'sign-in remove-provider': command({
     summary: 'Turn off single sign-on; everyone signs in with a password again',
     options: { reason },
-    async run({ api, print }, input) {
-      await api.signIn.removeProvider.mutate(input);
-      print({ done: true }, 'done');
-    },
+    run: mutate((api) => api.signIn.removeProvider, 'done', { done: true }),
   }),
 
   'sign-in break-glass': command({

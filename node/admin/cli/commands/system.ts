@@ -15,16 +15,17 @@ import {
   serviceOptions,
   variadicArg,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, table } from '../core/output.ts';
 import {
   base64File,
   decimal,
   list,
+  number,
   orNull,
   passwordFile,
   readBase64,
   unchecked,
-  valueType,
 } from '../core/values.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -125,16 +126,12 @@ export const commands: Commands = {
       allowNameMismatch: flag("Accept a certificate that does not cover the server's name"),
       reason,
     },
-    async run(
-      { api, print },
-      { server, files, passwordFile: password = '', allowNameMismatch: otherName, reason },
-    ) {
+    async run({ api, print }, { files, passwordFile: password = '', allowNameMismatch, ...input }) {
       const result = await api.serverCertificates.upload.mutate({
-        server,
-        reason,
+        ...input,
         files: files.map((file) => ({ base64: readBase64(file) })),
         password,
-        otherName,
+        otherName: allowNameMismatch,
       });
       print(result, formatInstalled(result));
     },
@@ -159,10 +156,7 @@ export const commands: Commands = {
       names: required(list('NAME', /[\s,]+/), 'Host names'),
       agreeToTerms: flag("Agree to the CA's terms of service"),
       contact: option('ADDRESS', 'Contact address for the CA'),
-      port: option(
-        valueType('N', (text) => Number(text)),
-        'Local port for the HTTP challenge',
-      ),
+      port: option(number, 'Local port for the HTTP challenge'),
       address: option('IP', 'Local address for the HTTP challenge'),
       trust: option(base64File, "CA that issued the ACME server's TLS certificate"),
       account: option('ID', 'Key identifier for external account binding'),
@@ -189,10 +183,7 @@ export const commands: Commands = {
     summary: 'Stop ACME renewals; the current certificate is used until it expires',
     args: { server },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.serverCertificates.stopOrdering.mutate(input);
-      print({ done: true }, 'ACME renewals are stopped');
-    },
+    run: mutate((api) => api.serverCertificates.stopOrdering, 'ACME renewals are stopped', { done: true }),
   }),
 };
 

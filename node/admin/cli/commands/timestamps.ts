@@ -1,6 +1,7 @@
 /** `sealgate timestamps`: the servers that time-stamp signatures. */
 import { arg, type Commands, command, option, reason } from '../core/command.ts';
-import { formatTime, printable, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { formatTime, printable } from '../core/output.ts';
 import { base64File, passwordFile } from '../core/values.ts';
 
 const url = arg('URL');
@@ -9,18 +10,12 @@ export const commands: Commands = {
   'timestamps list': command({
     summary: 'List time-stamping servers in the order in which they are tried',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.timeStamps.servers.query();
-      print(
-        rows,
-        table(rows, {
-          server: (r) => r.url,
-          user: (r) => r.user,
-          policy: (r) => r.policy,
-          trusted: (r) => r.trusted.map(({ name }) => name).join('; ') || '-',
-        }),
-      );
-    },
+    run: listRows((api) => api.timeStamps.servers.query(), {
+      server: (r) => r.url,
+      user: (r) => r.user,
+      policy: (r) => r.policy,
+      trusted: (r) => r.trusted.map(({ name }) => name).join('; ') || '-',
+    }),
   }),
 
   'timestamps set': command({
@@ -60,9 +55,6 @@ export const commands: Commands = {
     summary: 'Remove a server',
     args: { url },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.timeStamps.remove.mutate(input);
-      print({ done: true }, 'removed');
-    },
+    run: mutate((api) => api.timeStamps.remove, 'removed', { done: true }),
   }),
 };

@@ -1,26 +1,21 @@
 /** `sealgate tokens` and `api`: access to the REST API. */
 import { arg, type Commands, command, option, optionalReason, reason, required } from '../core/command.ts';
-import { formatTime, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { formatTime } from '../core/output.ts';
 import { digits, list } from '../core/values.ts';
 
 export const commands: Commands = {
   'tokens list': command({
     summary: 'List API tokens with their owners, scopes and expiry',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.tokens.list.query();
-      print(
-        rows,
-        table(rows, {
-          id: (r) => r.id,
-          'created by': (r) => r.maker,
-          scope: (r) => r.scope.join(','),
-          organisation: (r) => r.organisation,
-          expires: (r) => formatTime(r.untilMs),
-          state: (r) => r.state,
-        }),
-      );
-    },
+    run: listRows((api) => api.tokens.list.query(), {
+      id: (r) => r.id,
+      'created by': (r) => r.maker,
+      scope: (r) => r.scope.join(','),
+      organisation: (r) => r.organisation,
+      expires: (r) => formatTime(r.untilMs),
+      state: (r) => r.state,
+    }),
   }),
 
   'tokens scopes': command({
@@ -57,10 +52,7 @@ export const commands: Commands = {
     summary: 'Revoke a token on all gateways',
     args: { id: arg('ID') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.tokens.revoke.mutate(input);
-      print({ id: input.id }, 'revoked');
-    },
+    run: mutate((api) => api.tokens.revoke, 'revoked'),
   }),
 
   'api describe': command({

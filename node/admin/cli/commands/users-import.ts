@@ -15,6 +15,7 @@ import {
   reasonRequired,
   type Values,
 } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
 import { ldapOptions, ldapUser } from '../core/ldap.ts';
 import {
   formatTime,
@@ -103,10 +104,7 @@ export const importCommands: Commands = {
     summary: 'Remove an imported list; users and their keys are kept',
     args: { list: arg('NAME') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.directory.remove.mutate(input);
-      print({ list: input.list }, 'removed');
-    },
+    run: mutate((api) => api.directory.remove, 'removed'),
   }),
 
   'users publish-certificates': command({

@@ -14,6 +14,7 @@ import {
   required,
   search,
 } from '../core/command.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import {
   flatten,
   formatTime,
@@ -21,10 +22,9 @@ import {
   joinNames,
   type Lines,
   singleLines,
-  table,
   writePrivate,
 } from '../core/output.ts';
-import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { base64File, integer, orNull, out } from '../core/values.ts';
 import { importCommands } from './users-import.ts';
 
@@ -38,19 +38,13 @@ export const commands: Commands = {
     options: { search, ...listOptions({ address: 'address', name: 'name', since: 'sinceMs' }) },
     supportsAt: true,
     async run({ api, print }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.people.list.query({ search: input.search, ...paging }),
-      );
-      print(
-        page,
-        table(page.rows, {
-          address: (r) => r.address,
-          name: (r) => r.name,
-          keys: (r) => flatten([r.smime > 0 && 'S/MIME', r.openpgp > 0 && 'OpenPGP']).join(' ') || '-',
-          since: (r) => formatTime(r.sinceMs),
-        }),
-        pageFooter(page),
-      );
+      const page = await fetchPages(input, api.people.list.query);
+      printPage(print, page, {
+        address: (r) => r.address,
+        name: (r) => r.name,
+        keys: (r) => flatten([r.smime > 0 && 'S/MIME', r.openpgp > 0 && 'OpenPGP']).join(' ') || '-',
+        since: (r) => formatTime(r.sinceMs),
+      });
     },
   }),
 
@@ -100,10 +94,7 @@ export const commands: Commands = {
     summary: 'Remove a user; the keys are kept for reading old mail',
     args: { address },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.people.withdraw.mutate(input);
-      print({ address: input.address }, 'removed');
-    },
+    run: mutate((api) => api.people.withdraw, 'removed'),
   }),
 
   ...importCommands,
@@ -153,19 +144,13 @@ export const commands: Commands = {
   'users erasures': command({
     summary: 'List erased addresses: when, by whom and why',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.erasure.list.query();
-      print(
-        rows,
-        table(rows, {
-          address: (r) => r.address,
-          position: (r) => r.position ?? 'in progress',
-          time: (r) => formatTime(r.atMs),
-          actor: (r) => r.actor,
-          reason: (r) => r.reason,
-        }),
-      );
-    },
+    run: listRows((api) => api.erasure.list.query(), {
+      address: (r) => r.address,
+      position: (r) => r.position ?? 'in progress',
+      time: (r) => formatTime(r.atMs),
+      actor: (r) => r.actor,
+      reason: (r) => r.reason,
+    }),
   }),
 
   'users erasure-proof': command({

@@ -2,7 +2,7 @@
 
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import type { Output } from '#node/admin/client/api.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
 import { withDemoWebmail } from '#node/partners/webmail/demo-settings.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -20,8 +20,9 @@ import {
   variadicArg,
 } from '../core/command.ts';
 import { asOwnerOf } from '../core/guard-root.ts';
+import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, table } from '../core/output.ts';
-import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { digits, oneOf, yesNo } from '../core/values.ts';
 
 type Server = Output<'webmail.servers'>[number];
@@ -34,17 +35,17 @@ const STATE_NAMES = Object.keys(STATES) as (keyof typeof STATES)[];
 
 const address = arg('ADDRESS');
 
-const passwordCommand = (procedure: 'resetPassword' | 'reopen', summary: string) =>
+const passwordCommand = (
+  procedure: (api: Api) => Api['webmail']['resetPassword' | 'reopen'],
+  summary: string,
+) =>
   command({
     summary,
     details: 'The messages in the mailbox are kept.',
     args: { address },
     options: { reason },
     async run({ api, print }, input) {
-      const { password } = await (procedure === 'reopen'
-        ? api.webmail.reopen
-        : api.webmail.resetPassword
-      ).mutate(input);
+      const { password } = await procedure(api).mutate(input);
       print({ password }, password);
     },
   });
@@ -82,23 +83,15 @@ export const commands: Commands = {
     },
     supportsAt: true,
     async run({ api, print }, input) {
-      const page = await fetchPages(input, (paging) =>
-        api.webmail.accounts.query({
-          search: input.search,
-          state: input.state ? STATES[input.state] : null,
-          ...paging,
-        }),
+      const page = await fetchPages(input, (request) =>
+        api.webmail.accounts.query({ state: input.state ? STATES[input.state] : null, ...request }),
       );
-      print(
-        page,
-        table(page.rows, {
-          address: (r) => r.address,
-          state: (r) => STATE_NAMES.find((name) => STATES[name] === r.state),
-          created: (r) => formatTime(r.openedAtMs),
-          'password since': (r) => formatTime(r.passwordAtMs),
-        }),
-        pageFooter(page),
-      );
+      printPage(print, page, {
+        address: (r) => r.address,
+        state: (r) => STATE_NAMES.find((name) => STATES[name] === r.state),
+        created: (r) => formatTime(r.openedAtMs),
+        'password since': (r) => formatTime(r.passwordAtMs),
+      });
     },
   }),
 
@@ -124,7 +117,7 @@ export const commands: Commands = {
   }),
 
   'webmail reset-password': passwordCommand(
-    'resetPassword',
+    (api) => api.webmail.resetPassword,
     'Generate a new initial password and show it once',
   ),
 
@@ -132,36 +125,30 @@ export const commands: Commands = {
     summary: 'Remove the authenticator app, passkeys and recovery codes of an account',
     args: { address },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.webmail.removeSecondStep.mutate(input);
-      print(
-        { address: input.address },
-        'removed; the user signs in with the password alone, and is notified by email',
-      );
-    },
+    run: mutate(
+      (api) => api.webmail.removeSecondStep,
+      'removed; the user signs in with the password alone, and is notified by email',
+    ),
   }),
 
   'webmail close': command({
     summary: 'Close an account; the next message creates a new one',
     args: { address },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.webmail.close.mutate(input);
-      print({ address: input.address }, 'closed');
-    },
+    run: mutate((api) => api.webmail.close, 'closed'),
   }),
 
-  'webmail reopen': passwordCommand('reopen', 'Reopen a closed account and show its new password once'),
+  'webmail reopen': passwordCommand(
+    (api) => api.webmail.reopen,
+    'Reopen a closed account and show its new password once',
+  ),
 
   'webmail recall': command({
     summary: 'Recall an unread message from a mailbox',
     details: 'ID is the one that `trace` shows. The sender is notified of the result.',
     args: { spoolId: arg('ID'), recipient: address },
     options: { reason },
-    async run({ api, print }, { reason, ...message }) {
-      await api.webmail.recall.mutate({ ...message, reason });
-      print(message, 'recall requested; `trace` shows the result');
-    },
+    run: mutate((api) => api.webmail.recall, 'recall requested; `trace` shows the result'),
   }),
 
   'webmail servers': command({
@@ -214,10 +201,7 @@ export const commands: Commands = {
     summary: 'Remove a webmail server; its data stays on it',
     args: { name: arg('NAME') },
     options: { reason },
-    async run({ api, print }, input) {
-      await api.webmail.removeServer.mutate(input);
-      print({ name: input.name }, 'removed');
-    },
+    run: mutate((api) => api.webmail.removeServer, 'removed'),
   }),
 
   'webmail policy': command({

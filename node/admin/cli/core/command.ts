@@ -59,7 +59,10 @@ export interface Command<Args = Parameters, Options = Parameters> {
   /** Accepts the global `--at`. Only for commands that read nothing but the event log: files and sockets would show today's state. */
   readonly supportsAt?: boolean;
   /** Resolving to false sets exit code 1. Absent for the services that `node/main.ts` starts itself. */
-  run?(context: CommandContext, input: Values<Args> & Values<Options>): Promise<boolean> | Promise<void>;
+  readonly run?: (
+    context: CommandContext,
+    input: NoInfer<Values<Args> & Values<Options>>,
+  ) => Promise<boolean> | Promise<void>;
 }
 
 /** By full name, such as `users add`. */
@@ -67,7 +70,7 @@ export type Commands = Readonly<Record<string, Command>>;
 
 /** Infers the type of `run`'s input from the declared arguments and options. */
 export const command = <Args = unknown, Options = unknown>(declaration: Command<Args, Options>): Command =>
-  declaration as Command;
+  declaration as unknown as Command;
 
 type TypeSpec = string | ValueType<unknown>;
 type ValueOf<Spec> = Spec extends ValueType<infer Value> ? Value : string;

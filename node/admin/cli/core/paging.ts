@@ -1,6 +1,6 @@
 /** Long lists: `--sort`, `--descending`, `--all`, and a note when rows are omitted. */
 import { type CommandContext, flag, option, UsageError, type Values } from './command.ts';
-import type { Lines } from './output.ts';
+import { type Columns, type Lines, table } from './output.ts';
 import { oneOf } from './values.ts';
 
 const SCREEN_ROWS = 200;
@@ -34,24 +34,29 @@ export function sortOrder<Field extends string>({
   return descending ? `-${sort as Field}` : sort;
 }
 
-interface Page {
-  readonly rows: readonly unknown[];
+interface Page<Row = unknown> {
+  readonly rows: readonly Row[];
   readonly total: number;
 }
 
 /** Fetches one screen of rows, or all of them, from a procedure with numbered pages. */
 export async function fetchPages<Field extends string, Result extends Page>(
-  input: ListInput<Field>,
-  fetchPage: (paging: {
+  input: ListInput<Field> & { search: string },
+  fetchPage: (request: {
+    search: string;
     order: Field | `-${Field}` | undefined;
     page: number;
     pageRows: number;
   }) => Promise<Result>,
 ): Promise<Result> {
-  const order = sortOrder(input);
+  const request = {
+    search: input.search,
+    order: sortOrder(input),
+    pageRows: input.all ? PAGE_ROWS_MAX : SCREEN_ROWS,
+  };
   const rows: unknown[] = [];
   for (let page = 0; ; page++) {
-    const result = await fetchPage({ order, page, pageRows: input.all ? PAGE_ROWS_MAX : SCREEN_ROWS });
+    const result = await fetchPage({ ...request, page });
     rows.push(...result.rows);
     if (!input.all || (page + 1) * PAGE_ROWS_MAX >= result.total) return { ...result, rows };
   }
@@ -80,6 +85,12 @@ export const ALL_HINT = 'use --all to list all';
 
 export const pageFooter = ({ rows, total }: Page): string =>
   `${rows.length} of ${total}${rows.length < total ? `; ${ALL_HINT}` : ''}`;
+
+export const printPage = <Row>(
+  print: CommandContext['print'],
+  page: Page<Row>,
+  columns: Columns<NoInfer<Row>>,
+): void => print(page, table(page.rows, columns), pageFooter(page));
 
 /** `gaps` describe what the rows omit. The JSON has no field for them, so with `--json` they go to standard error. */
 export function printRows(

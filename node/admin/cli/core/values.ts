@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -68,6 +69,9 @@ export const orEmpty = <Value>(type: ValueType<Value>): ValueType<Value | undefi
   parse: (text, label) => (text === '' ? undefined : type.parse(text, label)),
 });
 
+/** The gateway validates it. */
+export const number = valueType('N', (text) => Number(text));
+
 /** `1.000` is rejected, because it could mean one or a thousand. */
 export const decimal = valueType('N', (text) => {
   const ambiguity = ambiguousNumber(text);
@@ -131,7 +135,7 @@ export const yamlFile = <Value>() =>
 const ISO_TIME =
   /^(?<day>\d{4}-\d{2}-\d{2})(?:[T ](?<time>\d{2}:\d{2}(?::\d{2}(?:\.\d{1,3})?)?)(?<zone>Z|[+-]\d{2}:\d{2})?)?$/;
 const AGE = /^(?<count>\d{1,5})(?<unit>[mhdw])$/;
-const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+const UNIT_MS: Readonly<Record<string, number>> = { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY_MS };
 
 /** `2026-11-23` or `2026-11-23T20:00:00Z`; null for anything else. The default time zone is UTC, as in all output. */
 export function parseTime(text: string): number | null {

@@ -1,0 +1,24 @@
+/** Ready-made `run` functions for the commands that call a single procedure. */
+import type { Api } from '#node/admin/client/api.ts';
+import type { CommandContext } from './command.ts';
+import { type Columns, table } from './output.ts';
+
+/** Prints the result of a query as a table. */
+export function listRows<Row>(query: (api: Api) => Promise<readonly Row[]>, columns: Columns<NoInfer<Row>>) {
+  return async ({ api, print }: CommandContext): Promise<void> => {
+    const rows = await query(api);
+    print(rows, table(rows, columns));
+  };
+}
+
+/** Passes the command's input to a mutation, and prints `message`. The JSON is `result`, or else the input without the reason. */
+export function mutate<Input extends object>(
+  procedure: (api: Api) => { mutate(input: Input): Promise<unknown> },
+  message: string,
+  result?: object,
+) {
+  return async ({ api, print }: CommandContext, input: NoInfer<Input>): Promise<void> => {
+    await procedure(api).mutate(input);
+    print(result ?? { ...input, reason: undefined }, message);
+  };
+}
