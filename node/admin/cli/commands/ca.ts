@@ -38,7 +38,7 @@ export const commands: Commands = {
     run: listRows((api) => api.authorities.list.query(), {
       id: (r) => r.authorityId,
       name: (r) => r.name,
-      state: describeState,
+      state: (r) => describeState(r),
       certificates: (r) => r.inUse,
       expires: (r) => formatDate(r.notAfterMs),
       'CRL expires': (r) => formatDate(r.list?.nextUpdateMs),
