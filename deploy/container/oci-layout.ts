@@ -81,29 +81,17 @@ export function writeLayout(
   rmSync(layout, { recursive: true, force: true });
   run('umoci', 'init', `--layout=${layout}`);
   run('umoci', 'new', image);
-  for (const { file, about } of layers)
-    run(
-      'umoci',
-      'raw',
-      'add-layer',
-      image,
-      `--history.created=${created}`,
-      `--history.created_by=${about}`,
-      file,
-    );
+  for (const { file, about } of layers) {
+    const history = [`--history.created=${created}`, `--history.created_by=${about}`];
+    run('umoci', 'raw', 'add-layer', image, ...history, file);
+  }
   const annotations = Object.entries(labels).map(
     ([name, value]) => `org.opencontainers.image.${name}=${value}`,
   );
   run(
     'umoci',
-    ...[
-      'config',
-      image,
-      '--no-history',
-      `--created=${created}`,
-      '--os=linux',
-      `--architecture=${architecture}`,
-    ],
+    ...['config', image, '--no-history', `--created=${created}`],
+    ...['--os=linux', `--architecture=${architecture}`],
     ...Object.entries({ ...CONFIGURATION, label: annotations }).flatMap(([key, values]) =>
       values.map((value) => `--config.${key}=${value}`),
     ),

@@ -50,16 +50,6 @@ export async function fillSealgateTree(
 /** Packs reproducibly: order, owners, modes and timestamps do not depend on the build machine. */
 export function packTree(tree: string, file: string, seconds: number): void {
   normaliseTree(tree, seconds);
-  runTool(
-    tree,
-    'tar',
-    '-cf',
-    file,
-    '--sort=name',
-    '--format=gnu',
-    '--owner=0',
-    '--group=0',
-    '--numeric-owner',
-    'usr',
-  );
+  const owners = ['--owner=0', '--group=0', '--numeric-owner'];
+  runTool(tree, 'tar', '-cf', file, '--sort=name', '--format=gnu', ...owners, 'usr');
 }

@@ -129,9 +129,14 @@ function debianLicences(root: string, name: string): string[] {
   return names.length > 0 ? [...new Set(names)].sort() : [`see ${path}`];
 }
 
+/** A UUID derived from `text` (RFC 9562 §5.8). */
+export function uuidOf(text: string): string {
+  const hash = createHash('sha256').update(text).digest('hex');
+  return hash.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5');
+}
+
 export function billText(bill: Bill): string {
   const content = { ...bill, serialNumber: undefined };
-  const hash = createHash('sha256').update(JSON.stringify(content)).digest('hex');
-  const uuid = hash.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5'); // RFC 9562 §5.8
-  return `${JSON.stringify({ ...content, serialNumber: `urn:uuid:${uuid}` }, null, 1)}\n`;
+  const serialNumber = `urn:uuid:${uuidOf(JSON.stringify(content))}`;
+  return `${JSON.stringify({ ...content, serialNumber }, null, 1)}\n`;
 }

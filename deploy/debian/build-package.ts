@@ -128,12 +128,8 @@ function fill(tree: string, sources: string, source: Source, isEarlier: boolean)
     { path: 'usr/lib/systemd/system/sealgate.service', text: text('sealgate.service'), mode: 0o644 },
   ];
   for (const file of isEarlier ? oneService() : systemFiles()) putFile(tree, file.path, file.text, file.mode);
-  putFile(
-    tree,
-    'usr/bin/sealgate',
-    text('sealgate.sh').replaceAll('@NODE@', `node-linux-${process.arch}`),
-    0o755,
-  );
+  const launcher = text('sealgate.sh').replaceAll('@NODE@', `node-linux-${process.arch}`);
+  putFile(tree, 'usr/bin/sealgate', launcher, 0o755);
   putFile(tree, 'etc/sealgate/sealgate.yaml', text('sealgate.yaml'));
   putControl(tree, { scripts: own, version: source.version, architecture: architecture() });
 }

@@ -26,13 +26,8 @@ function librariesFor(tree: string): string {
   const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
   mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
   putFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
-  const output = runTool(
-    join(tree, '..'),
-    'dpkg-shlibdeps',
-    '-O',
-    '--warnings=0',
-    ...binaries.map((b) => join(tree, b)),
-  );
+  const paths = binaries.map((binary) => join(tree, binary));
+  const output = runTool(join(tree, '..'), 'dpkg-shlibdeps', '-O', '--warnings=0', ...paths);
   rmSync(join(tree, '../debian'), { recursive: true });
   return output.trim().replace('shlibs:Depends=', '');
 }
@@ -78,11 +73,7 @@ Description: email encryption gateway for S/MIME, OpenPGP, PDF and webmail
   putFile(tree, 'DEBIAN/templates', readFileSync(join(scripts, 'templates')));
   for (const name of ['preinst', 'postinst', 'prerm', 'postrm']) {
     const text = readFileSync(join(name === 'preinst' ? import.meta.dirname : scripts, name), 'utf8');
-    putFile(
-      tree,
-      `DEBIAN/${name}`,
-      text.replaceAll('@VERSION@', version).replaceAll('@PROGRAM@', programHash),
-      0o755,
-    );
+    const filled = text.replaceAll('@VERSION@', version).replaceAll('@PROGRAM@', programHash);
+    putFile(tree, `DEBIAN/${name}`, filled, 0o755);
   }
 }

@@ -63,11 +63,8 @@ export function putDocumentation(tree: string, sources: string, source: Source):
  -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
 `;
   putFile(tree, join(DOC_DIR, 'changelog.gz'), packed(changes));
-  putFile(
-    tree,
-    'usr/share/lintian/overrides/sealgate',
-    readFileSync(join(import.meta.dirname, 'lintian-overrides')),
-  );
+  const overrides = readFileSync(join(import.meta.dirname, 'lintian-overrides'));
+  putFile(tree, 'usr/share/lintian/overrides/sealgate', overrides);
 }
 
 /** These describe the current checkout's commands, so the package of an earlier commit omits them. */

@@ -3,55 +3,29 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
 import { sha256Of } from './provenance.ts';
-import { runTool } from './run-tool.ts';
+import { runScript, runTool } from './run-tool.ts';
 
-/** Licences, keyed as in `process.versions`. If a newer Node adds a library, the build fails until it is listed here. */
+/** By licence, named as in `process.versions`. If a newer Node adds a library, the build fails until it is listed here. */
 const IN_NODE: Readonly<Record<string, string>> = {
-  ...{
-    acorn: 'MIT',
-    ada: 'MIT',
-    amaro: 'MIT AND Apache-2.0',
-    ares: 'MIT',
-    brotli: 'MIT',
-    llhttp: 'MIT',
-    merve: 'MIT',
-  },
-  ...{
-    nbytes: 'MIT',
-    ncrypto: 'MIT',
-    nghttp2: 'MIT',
-    nghttp3: 'MIT',
-    ngtcp2: 'MIT',
-    simdutf: 'MIT',
-    undici: 'MIT',
-  },
-  ...{
-    uv: 'MIT',
-    uvwasi: 'MIT',
-    openssl: 'Apache-2.0',
-    simdjson: 'Apache-2.0',
-    v8: 'BSD-3-Clause',
-    zstd: 'BSD-3-Clause',
-  },
-  ...{ cldr: 'Unicode-3.0', icu: 'Unicode-3.0', unicode: 'Unicode-3.0', sqlite: 'blessing', zlib: 'Zlib' },
-  tz: 'LicenseRef-public-domain',
+  MIT: 'acorn ada ares brotli llhttp merve nbytes ncrypto nghttp2 nghttp3 ngtcp2 simdutf undici uv uvwasi',
+  'MIT AND Apache-2.0': 'amaro',
+  'Apache-2.0': 'openssl simdjson',
+  'BSD-3-Clause': 'v8 zstd',
+  'Unicode-3.0': 'cldr icu unicode',
+  blessing: 'sqlite',
+  Zlib: 'zlib',
+  'LicenseRef-public-domain': 'tz',
 };
+const licenceInNode = (name: string): string =>
+  Object.entries(IN_NODE).find(([, names]) => names.split(' ').includes(name))?.[0] ?? '';
+
 const ABI_VERSIONS = ['modules', 'napi'];
 const UPSTREAM_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
 
 function embedded(name: string, version: string, licence: string, path: string, text: string): Part {
   const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
-  return {
-    ref: `${path}#${name}`,
-    type: 'library',
-    name,
-    version,
-    purl,
-    licence,
-    text,
-    paths: [path],
-    needs: [],
-  };
+  const ref = `${path}#${name}`;
+  return { ref, type: 'library', name, version, purl, licence, text, paths: [path], needs: [] };
 }
 
 function inNode(program: string, folder: string): Part[] {
@@ -68,7 +42,7 @@ function inNode(program: string, folder: string): Part[] {
     ...Object.entries(libraries)
       .filter(([name, version]) => version !== '' && !ABI_VERSIONS.includes(name))
       .map(([name, version]) =>
-        embedded(UPSTREAM_NAMES[name] ?? name, version, IN_NODE[name] ?? '', path, text),
+        embedded(UPSTREAM_NAMES[name] ?? name, version, licenceInNode(name), path, text),
       ),
   ];
 }
@@ -87,7 +61,7 @@ function inLevel(program: string, folder: string): Part[] {
 
 function inHarfbuzz(program: string, folder: string): Part[] {
   const script = "console.log((await import('harfbuzzjs')).versionString())";
-  const version = runTool(program, process.execPath, '--input-type=module', '--eval', script).trim();
+  const version = runScript(program, script).trim();
   const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
   return [embedded('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
 }
@@ -96,20 +70,15 @@ function inPkcs11(program: string, folder: string): Part[] {
   const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
   const path = `${folder}/build/Release/pkcs11.node`;
   const { version, license } = JSON.parse(read('package.json'));
-  const notice = /\/\* (License to copy.*?)\*\//s.exec(read('includes/pkcs11/pkcs11.h'))?.[1] ?? '';
+  const header = /\/\* (License to copy.*?)\*\//s.exec(read('includes/pkcs11/pkcs11.h'))?.[1] ?? '';
+  const notice = header.replace(/^ \* ?/gm, '');
   const types = read('includes/pkcs11/pkcs11t.h');
   const cryptoki = [...types.matchAll(/^#define CRYPTOKI_VERSION_M(?:AJ|IN)OR +(\d+)/gm)].map(([, n]) => n);
   const compiled =
     'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
   return [
     { ...embedded('pkcs11.node', version, license, path, compiled), sha256: sha256Of(join(program, path)) },
-    embedded(
-      'cryptoki-headers',
-      cryptoki.join('.'),
-      'LicenseRef-RSA-Cryptoki',
-      path,
-      notice.replace(/^ \* ?/gm, ''),
-    ),
+    embedded('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
   ];
 }
 

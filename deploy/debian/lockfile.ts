@@ -30,12 +30,8 @@ export const nameAt = (folder: string): string => folder.split('node_modules/').
  * under `root`.
  */
 export function dependenciesOf(lockfile: Lockfile, folder: string, root: string): string[] {
-  const {
-    dependencies,
-    optionalDependencies = {},
-    peerDependencies = {},
-    peerDependenciesMeta,
-  } = lockfile[folder]!;
+  const locked = lockfile[folder]!;
+  const { dependencies, optionalDependencies = {}, peerDependencies = {}, peerDependenciesMeta } = locked;
   const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
   const names = new Set([...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]);
   return [...names]

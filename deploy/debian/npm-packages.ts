@@ -93,21 +93,6 @@ function finish(sources: string, program: string): void {
   for (const path of globSync(EXCLUDED, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));
-  runTool(
-    modules,
-    'find',
-    '.',
-    '-type',
-    'f',
-    '-perm',
-    '/111',
-    '!',
-    '-path',
-    `./${NODE}/bin/node`,
-    '-exec',
-    'chmod',
-    'a-x',
-    '{}',
-    '+',
-  );
+  const executables = ['-type', 'f', '-perm', '/111', '!', '-path', `./${NODE}/bin/node`];
+  runTool(modules, 'find', '.', ...executables, '-exec', 'chmod', 'a-x', '{}', '+');
 }

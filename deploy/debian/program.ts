@@ -2,13 +2,13 @@
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installNpmPackages } from './npm-packages.ts';
-import { ROOT, runTool } from './run-tool.ts';
+import { ROOT, runScript, runTool } from './run-tool.ts';
 import type { Source } from './source.ts';
 
 /** Fast, but trusts the checkout's `dist/` and `node_modules/`. */
 export function builtCheckout(): string {
   const build = "const p = await import('./deploy/prepare.mjs'); p.ensurePageBuilt(); p.ensureProgramBuilt()";
-  runTool(ROOT, process.execPath, '--input-type=module', '--eval', build);
+  runScript(ROOT, build);
   return ROOT;
 }
 
@@ -19,10 +19,8 @@ export function builtCheckout(): string {
 export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder: string): string {
   mkdirSync(folder);
   if (dirty) {
-    const paths = runTool(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard').split(
-      '\0',
-    );
-    for (const path of paths)
+    const paths = runTool(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
+    for (const path of paths.split('\0'))
       if (path && existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(folder, path));
   } else {
     runTool(ROOT, 'git', 'archive', '--output', `${folder}.tar`, commit);
@@ -32,13 +30,7 @@ export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder:
     throw new Error(`${commit} has units of its own: check it out, and run its own \`npm run package\``);
   installNpmPackages(folder);
   const page = { root: 'admin-ui', logLevel: 'warn', build: { license: { fileName: 'licenses.md' } } };
-  runTool(
-    folder,
-    process.execPath,
-    '--input-type=module',
-    '--eval',
-    `await (await import('vite')).build(${JSON.stringify(page)})`,
-  );
+  runScript(folder, `await (await import('vite')).build(${JSON.stringify(page)})`);
   if (!isEarlier) runTool(folder, process.execPath, 'deploy/build.mjs');
   return folder;
 }

@@ -23,3 +23,7 @@ export function runTool(cwd: string, program: string, ...args: string[]): string
     maxBuffer: 2 ** 28,
   });
 }
+
+/** Runs JavaScript as a module, in the Node that runs the build. */
+export const runScript = (cwd: string, script: string): string =>
+  runTool(cwd, process.execPath, '--input-type=module', '--eval', script);

@@ -7,24 +7,11 @@ import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
 const PACKAGES = [
   // For booting with BIOS and UEFI, including Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
-  ...[
-    'linux-image-amd64',
-    'initramfs-tools',
-    'zstd',
-    'grub-cloud-amd64',
-    'grub-efi-amd64-signed',
-    'shim-signed',
-  ],
-  ...[
-    'systemd',
-    'systemd-sysv',
-    'systemd-repart',
-    'udev',
-    'dbus',
-    'libpam-systemd',
-    'e2fsprogs',
-    'dosfstools',
-  ],
+  ...['linux-image-amd64', 'initramfs-tools', 'zstd'],
+  ...['grub-cloud-amd64', 'grub-efi-amd64-signed', 'shim-signed'],
+  // The base system.
+  ...['systemd', 'systemd-sysv', 'systemd-repart', 'udev', 'dbus', 'libpam-systemd'],
+  ...['e2fsprogs', 'dosfstools'],
   ...['systemd-resolved', 'systemd-timesyncd', 'iproute2', 'netbase', 'ca-certificates', 'tzdata'],
   // For the gateway.
   ...['acl', 'adduser', 'libstdc++6', 'etcd-server'],

@@ -40,12 +40,8 @@ function run({ tree, seconds }: Disk, program: string, args: readonly string[], 
 /** Runs the image's own version of a tool. GRUB must match its modules, and mke2fs honours SOURCE_DATE_EPOCH only since 1.47.1. */
 function runImageTool(disk: Disk, program: string, args: readonly string[]): void {
   const libraries = join(disk.tree, 'usr/lib/x86_64-linux-gnu');
-  run(disk, join(libraries, 'ld-linux-x86-64.so.2'), [
-    '--library-path',
-    libraries,
-    join(disk.tree, program),
-    ...args,
-  ]);
+  const loader = join(libraries, 'ld-linux-x86-64.so.2');
+  run(disk, loader, ['--library-path', libraries, join(disk.tree, program), ...args]);
 }
 
 function writeAt({ file }: Disk, position: number, bytes: Uint8Array): void {
@@ -95,14 +91,8 @@ function putEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');
   const kind = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
-  runImageTool(disk, 'usr/sbin/mkfs.fat', [
-    ...kind,
-    '-h',
-    String(sectors(EFI.startMib)),
-    '-C',
-    file,
-    String(EFI.mib * 1024),
-  ]);
+  const geometry = ['-h', String(sectors(EFI.startMib)), '-C', file, String(EFI.mib * 1024)];
+  runImageTool(disk, 'usr/sbin/mkfs.fat', [...kind, ...geometry]);
   const settings = join(scratch, 'grub.cfg');
   writeFileSync(
     settings,

@@ -10,8 +10,7 @@ import { text } from 'node:stream/consumers';
 import { checkServerIdentity } from 'node:tls';
 import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ContainerError, hasSettings, ownLayout } from './volume.ts';
-import { witnessIn } from './witness.ts';
+import { ContainerError, hasSettings, ownLayout, witnessIn } from './volume.ts';
 
 const TIMEOUT_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
 

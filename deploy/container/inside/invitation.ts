@@ -26,8 +26,8 @@ import {
   ownLayout,
   type Role,
   VOLUME,
+  witnessIn,
 } from './volume.ts';
-import { witnessIn } from './witness.ts';
 
 const DRAFT = `${SETTINGS_FILE}.joining`;
 

@@ -22,8 +22,15 @@ import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
-import { ContainerError, hasSettings, joinsAs, memberSettings, ownLayout, VOLUME } from './volume.ts';
-import { witnessIn } from './witness.ts';
+import {
+  ContainerError,
+  hasSettings,
+  joinsAs,
+  memberSettings,
+  ownLayout,
+  VOLUME,
+  witnessIn,
+} from './volume.ts';
 
 const POLL_MS = 500;
 

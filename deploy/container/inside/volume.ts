@@ -1,6 +1,7 @@
 /** The container's only writable folder, which holds `sealgate.yaml` and `data/`, and the identity set by its environment. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { type KnownMember, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
@@ -38,4 +39,10 @@ export function memberSettings() {
       etcd: { address: '0.0.0.0', advertiseHost: host },
     },
   };
+}
+
+/** The witness's membership record, or null if the data folder does not belong to a witness. */
+export function witnessIn(layout: Layout): KnownMember | null {
+  const file = readClusterFile(layout);
+  return file?.members.find(({ node, role }) => node === file.node && role === 'witness') ?? null;
 }

@@ -15,14 +15,7 @@ export interface SandboxOptions {
   readonly overrides?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export function sandbox({
-  network,
-  lowPorts,
-  writes,
-  links,
-  runsIp,
-  overrides: instead,
-}: SandboxOptions): string {
+export function sandbox({ network, lowPorts, writes, links, runsIp, overrides }: SandboxOptions): string {
   const capabilities = lowPorts ? 'CAP_NET_BIND_SERVICE' : '';
   const lines: Record<string, string | readonly string[]> = {
     UMask: '0077',
@@ -44,7 +37,7 @@ export function sandbox({
       ...(runsIp ? ['capset'] : []),
     ],
     SystemCallErrorNumber: 'EPERM',
-    ...instead,
+    ...overrides,
   };
   return Object.entries(lines)
     .flatMap(([name, values]) => [values].flat().map((value) => `${name}=${value}\n`))

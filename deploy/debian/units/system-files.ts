@@ -1,7 +1,6 @@
 /** The package's systemd files: units and system users. */
 import { readFileSync } from 'node:fs';
 import { ALL_PROCESSES, userOf } from '#node/host/systemd/rights-table.ts';
-import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
 import { GATEWAY_UNITS } from './gateway-units.ts';
 import { processUnits, RUN_WORDS } from './process-units.ts';
 
@@ -35,15 +34,16 @@ export function systemFiles(): SystemFile[] {
     ...processUnits(),
     'sealgate-network.service': readSibling('sealgate-network.service'),
     'etcd.service.d/sealgate.conf': DEBIAN_ETCD_DROP_IN,
+    // These let operators install upgrades. They have no effect until the socket is enabled.
+    'sealgate-upgrade.socket': readSibling('../upgrade/sealgate-upgrade.socket'),
+    'sealgate-upgrade@.service': readSibling('../upgrade/sealgate-upgrade@.service'),
+    'sealgate-web.service.d/upgrade.conf': readSibling('../upgrade/web.conf'),
   };
+  const file = (path: string, text: string, mode = 0o644): SystemFile => ({ path, text, mode });
   return [
-    ...Object.entries(units).map(([name, text]) => ({
-      path: `usr/lib/systemd/system/${name}`,
-      text,
-      mode: 0o644,
-    })),
-    { path: 'usr/lib/sysusers.d/sealgate.conf', text: USERS, mode: 0o644 },
-    { path: RUN_WORDS.slice(1), text: readSibling('run-words.sh'), mode: 0o755 },
-    ...UPGRADE_FILES,
+    ...Object.entries(units).map(([name, text]) => file(`usr/lib/systemd/system/${name}`, text)),
+    file('usr/lib/sysusers.d/sealgate.conf', USERS),
+    file(RUN_WORDS.slice(1), readSibling('run-words.sh'), 0o755),
+    file('usr/libexec/sealgate/install-newer', readSibling('../upgrade/install-newer.sh'), 0o755),
   ];
 }

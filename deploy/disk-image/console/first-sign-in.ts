@@ -47,31 +47,13 @@ async function installCertificate(): Promise<void> {
   ];
   try {
     execFileSync('openssl', [
-      ...[
-        'req',
-        '-quiet',
-        '-x509',
-        '-newkey',
-        'ec',
-        '-pkeyopt',
-        'ec_paramgen_curve:P-256',
-        '-noenc',
-        '-subj',
-        '/CN=sealgate',
-      ],
+      ...['req', '-quiet', '-x509', '-subj', '/CN=sealgate'],
+      ...['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc'],
       ...['-not_before', notBefore, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
       ...extensions.flatMap((one) => ['-addext', one]),
     ]);
-    await gatewayCommand(
-      'system',
-      'upload-certificate',
-      'web',
-      certificate,
-      key,
-      '--allow-name-mismatch',
-      '--reason',
-      REASON,
-    );
+    const options = ['--allow-name-mismatch', '--reason', REASON];
+    await gatewayCommand('system', 'upload-certificate', 'web', certificate, key, ...options);
   } finally {
     rmSync(key, { force: true });
   }
@@ -98,13 +80,8 @@ export async function firstPassword(): Promise<string | null> {
     writeState({ stage: 'password' });
     throw new Error('the admin UI is restarting with its new certificate');
   }
-  const { password } = await gatewayCommand<{ password: string }>(
-    'operators',
-    'reset-password',
-    'admin',
-    '--reason',
-    REASON,
-  );
+  const reset = ['operators', 'reset-password', 'admin', '--reason', REASON];
+  const { password } = await gatewayCommand<{ password: string }>(...reset);
   const created = await newestEvent();
   if (!created?.reason.startsWith(REASON)) throw new Error('somebody else has set a password');
   writeState({ stage: 'shown', password, event: created.hash });

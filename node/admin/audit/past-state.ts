@@ -3,7 +3,7 @@
  *
  * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
  */
-import { setImmediate as othersFirst } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import {
   type GatewayState,
   gatewayState,
@@ -52,7 +52,7 @@ export async function changesBetween(fold: LogFold, from: Moment, to: Moment): P
   const after = stateOf(fold);
   const differences: Changes['differences'][number][] = [];
   for (const section of STATE_SECTIONS) {
-    await othersFirst();
+    await setImmediate(); // Yield to the event loop.
     for (const difference of sectionDifference(section, before[section], after[section]))
       differences.push({ ...difference, events: causes.of(difference) });
   }

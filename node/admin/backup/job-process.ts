@@ -1,7 +1,7 @@
 /**
- * The handle that `web` has on a backup process. The process is a child or, in the Debian package, a service with its
- * own user, so that `web` itself cannot read any key. The service gets two connections: one for messages and one for
- * data.
+ * Starts a backup process (job.ts) for `web`, and relays its encrypted output. The process is a child or, in the Debian
+ * package, a service with its own user, so that `web` itself cannot read any key. The service gets two connections: one
+ * for messages and one for data.
  */
 import { spawn } from 'node:child_process';
 import { EventEmitter, on, once } from 'node:events';
@@ -9,20 +9,39 @@ import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { connectToUnit, isPackaged } from '#node/platform/runtime/unit.ts';
-import type { JobMessage, JobRequest } from './job-messages.ts';
 
 const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
 /** A connection made while the previous backup's service is still exiting is closed without a response. */
 const ATTEMPTS_MAX = 20;
 const RETRY_MS = 250;
 
-export interface JobProcess {
+export interface JobRequest {
+  readonly data: string;
+  /** Null in demo mode without a settings file. */
+  readonly settingsFile: string | null;
+  readonly name: string;
+  readonly madeAtMs: number;
+  readonly publicKeys: readonly string[];
+}
+
+/** The encrypted data travels separately, over pipes. */
+export type JobMessage =
+  /** Sent only by the systemd service, to acknowledge the request. */
+  | { readonly kind: 'begun' }
+  /** The whole backup has been written to standard output, which is now closed. */
+  | { readonly kind: 'written' }
+  | { readonly kind: 'proved'; readonly proof: BackupProof }
+  | { readonly kind: 'problem'; readonly problem: string };
+
+interface JobProcess {
   readonly notifications: AsyncIterator<[JobMessage]>;
   readonly output: Readable;
   readonly input: Writable;
@@ -35,8 +54,54 @@ export function clearJobFolder(data: string): void {
   if (!isPackaged()) rmSync(layoutOf(data).unpacked, { recursive: true, force: true });
 }
 
-export const jobProcess = (request: JobRequest, signal: AbortSignal): Promise<JobProcess> =>
-  (isPackaged() ? startUnit : spawnChild)(request, signal);
+export interface BackupJob {
+  /** Finishes without an error only if the backup is complete. */
+  written(): AsyncIterable<Uint8Array>;
+  /** Restores the backup, as fetched from the store, into a scratch folder. */
+  test(stored: AsyncIterable<Uint8Array>): Promise<BackupProof>;
+  /** Stops the process and removes the scratch folder. */
+  end(): Promise<void>;
+}
+
+export async function startJob(request: JobRequest, signal: AbortSignal): Promise<BackupJob> {
+  const { notifications, output, input, end } = await (isPackaged() ? startUnit : spawnChild)(
+    request,
+    signal,
+  );
+
+  async function nextMessage(): Promise<JobMessage> {
+    const [message] = ((await notifications.next()).value ?? []) as [JobMessage?];
+    if (!message) throw new BackupError('The backup process exited early. See the log of the web process.');
+    if (message.kind === 'problem') throw new BackupError(message.problem);
+    return message;
+  }
+
+  return {
+    async *written() {
+      yield* output;
+      await nextMessage();
+    },
+    async test(stored) {
+      let storeError: unknown = null;
+      async function* watched(): AsyncGenerator<Uint8Array> {
+        try {
+          for await (const chunk of stored) yield chunk;
+        } catch (error) {
+          if (error instanceof BackupError) storeError = error;
+          throw error;
+        }
+      }
+      // The pipe breaks if the process finds a fault, which it then reports in a message.
+      await pipeline(watched(), input).catch(() => {});
+      if (storeError) throw storeError;
+      const message = await nextMessage();
+      if (message.kind !== 'proved')
+        throw new Error(`unexpected message from the backup process: ${message.kind}`);
+      return message.proof;
+    },
+    end,
+  };
+}
 
 async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
   const clear = () => rm(layoutOf(request.data).unpacked, { recursive: true, force: true });

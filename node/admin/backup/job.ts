@@ -19,7 +19,7 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
-import type { JobMessage, JobRequest } from './job-messages.ts';
+import type { JobMessage, JobRequest } from './job-process.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
 import { writeBackup } from './write-backup.ts';
@@ -48,11 +48,8 @@ async function run({ request, input, output, notify }: JobChannel): Promise<void
   await once(input, 'readable');
   requireFreeSpace(settings, plainBytes);
   const { unpacked } = layoutOf(data);
-  const manifest = await unpackBackup(
-    { source: input, privateKeys: [ephemeralKey.privateKey] },
-    unpacked,
-    false,
-  );
+  const stored = { source: input, privateKeys: [ephemeralKey.privateKey] };
+  const manifest = await unpackBackup(stored, unpacked, false);
   await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
 }
 

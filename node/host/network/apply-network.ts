@@ -31,7 +31,11 @@ export class NetworkRefusal extends Error {
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
 
-function validateLink({ name, dhcp, addresses, routes }: LinkSettings, known: LinkState | undefined): void {
+function validateLink(
+  { name, dhcp, addresses, routes }: LinkSettings,
+  interfaces: readonly LinkState[],
+): void {
+  const known = interfaces.find((link) => link.name === name);
   if (!known) throw new NetworkRefusal(`This machine has no interface ${name}.`);
   if (known.fixedBy === 'unmanaged')
     throw new NetworkRefusal(
@@ -63,11 +67,7 @@ export async function planChange(
 ): Promise<{ forth: NetworkPlan; back: NetworkPlan }> {
   const { interfaces } = await readNetwork(root);
   const links = change.interfaces ?? [];
-  for (const link of links)
-    validateLink(
-      link,
-      interfaces.find(({ name }) => name === link.name),
-    );
+  for (const link of links) validateLink(link, interfaces);
   if (new Set(links.map(({ name }) => name)).size < links.length)
     throw new NetworkRefusal('An interface is named twice.');
   const resolver = resolverLink(root);

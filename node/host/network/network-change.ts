@@ -25,6 +25,12 @@ function isRange(text: string): boolean {
 }
 /** Loopback, multicast and unspecified addresses. */
 const NOT_ASSIGNABLE = /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|[0:]+1?\/)|\/0$/i;
+const assignable = z
+  .string()
+  .refine(
+    (text) => isRange(text) && !NOT_ASSIGNABLE.test(text),
+    'an address with its prefix, as 192.0.2.10/24',
+  );
 
 const route = z
   .strictObject({
@@ -44,16 +50,7 @@ const link = z
     name: z.string().regex(/^[a-z0-9][a-z0-9_.-]{0,14}$/i, 'the name of an interface'),
     /** Also requests an IPv4 address by DHCP. */
     dhcp: z.boolean(),
-    addresses: z
-      .array(
-        z
-          .string()
-          .refine(
-            (text) => isRange(text) && !NOT_ASSIGNABLE.test(text),
-            'an address with its prefix, as 192.0.2.10/24',
-          ),
-      )
-      .max(LIST_MAX),
+    addresses: z.array(assignable).max(LIST_MAX),
     routes: z.array(route).max(LIST_MAX),
   })
   .refine(({ dhcp, addresses }) => dhcp || addresses.length > 0, 'an interface needs DHCP or an address');

@@ -58,13 +58,11 @@ export function networkFiles(
   // `~.` routes every query to these servers, ahead of those from DHCP (resolved.conf(5)).
   if (dns && usesResolved)
     files[RESOLVED_FILE] = text(
-      ...[
-        '[Resolve]',
-        'DNS=',
-        `DNS=${dns.servers.join(' ')}`,
-        'Domains=',
-        `Domains=${[...dns.search, '~.'].join(' ')}`,
-      ],
+      '[Resolve]',
+      'DNS=',
+      `DNS=${dns.servers.join(' ')}`,
+      'Domains=',
+      `Domains=${[...dns.search, '~.'].join(' ')}`,
     );
   else if (dns)
     files[RESOLV_CONF] = text(

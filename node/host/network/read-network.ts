@@ -117,12 +117,11 @@ export const ipLinks = async (root: string): Promise<IpLink[]> =>
 
 async function interfacesOf(root: string): Promise<LinkState[]> {
   if (!existsSync(join(root, 'bin/ip')))
-    return Object.entries(networkInterfaces()).flatMap(([name, all = []]) => {
+    return Object.entries(networkInterfaces()).flatMap(([name, all = []]): LinkState[] => {
       const given = all.flatMap(({ cidr, internal }) => (internal || cidr === null ? [] : [cidr]));
-      const rest = { isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged' } as const;
-      return given.length === 0
-        ? []
-        : [{ ...rest, name, mac: all[0]?.mac ?? '', given, addresses: [], routes: [] }];
+      if (given.length === 0) return [];
+      const mac = all[0]?.mac ?? '';
+      return [{ isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged', name, mac, given }];
     });
   const routesOf = async (family: string): Promise<IpRoute[]> =>
     JSON.parse((await runProgram(root, 'ip', '-json', family, 'route')) || '[]') as IpRoute[];

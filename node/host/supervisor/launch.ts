@@ -40,16 +40,9 @@ export interface Launched {
   kill(): void;
 }
 
-export function launchChild({
-  args: words,
-  environment,
-  forwards,
-  settings,
-  onStartResult: onNews,
-  onFault,
-  onEnd,
-}: LaunchRequest): Launched {
-  const child = spawn(process.execPath, words, {
+export function launchChild(request: LaunchRequest): Launched {
+  const { args, environment, forwards, settings, onStartResult, onFault, onEnd } = request;
+  const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
     env: {
       ...process.env,
@@ -60,7 +53,7 @@ export function launchChild({
   });
   if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.
   if (child.stderr) passLines(child.stderr);
-  child.once('message', (notification) => onNews(notification as StartResult));
+  child.once('message', (notification) => onStartResult(notification as StartResult));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);
@@ -70,16 +63,8 @@ export function launchChild({
   return { stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
 }
 
-export function launchUnit({
-  name,
-  args: words,
-  environment,
-  forwards,
-  settings,
-  onStartResult: onNews,
-  onFault,
-  onEnd,
-}: LaunchRequest): Launched {
+export function launchUnit(request: LaunchRequest): Launched {
+  const { name, args, environment, forwards, settings, onStartResult, onFault, onEnd } = request;
   const unit = `${unitNameOf(name)}.service`;
   const ended = (): void => onEnd({ see: `journalctl -u ${unit}` });
   let pid: number | null = null;
@@ -112,7 +97,7 @@ export function launchUnit({
     const report = message as UnitMessage;
     if ('pid' in report) pid ??= Number(report.pid);
     else if ('line' in report) passLine(String(report.line));
-    else onNews(report.news);
+    else onStartResult(report.news);
   }
 
   function kill(): void {
@@ -131,7 +116,7 @@ export function launchUnit({
     const variables = Object.entries(environment).flatMap(([key, value]) =>
       value ? [`${key}=${value}`] : [],
     );
-    writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...words]);
+    writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...args]);
     call(CONNECT_RETRIES);
   } catch (error) {
     onFault(error as Error);

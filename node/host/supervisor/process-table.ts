@@ -18,110 +18,78 @@ import { isLocked } from './process-lock.ts';
 interface ProcessRow {
   /** Which part of mail flow stops without it. Readiness requires every `accept` process. */
   readonly need: 'accept' | 'deliver' | 'beside';
-  isWanted(settings: Settings, layout: Layout): boolean;
+  /** If absent, it always runs. */
+  isWanted?(settings: Settings, layout: Layout): boolean;
   /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
   readonly permissions: ((settings: Settings, layout: Layout) => string[]) | null;
   /** Probes its socket, port or heartbeat. */
-  answers(settings: Settings, layout: Layout): Promise<boolean>;
+  probe(settings: Settings, layout: Layout): Promise<boolean>;
 }
 
-const always = (): boolean => true;
+const onSocket = (name: keyof Layout & `${string}Socket`) => (_: Settings, layout: Layout) =>
+  isListening({ path: layout[name] });
+
+const onPort =
+  (name: 'portal' | 'webmail' | 'publish') =>
+  async ({ [name]: server }: Settings) =>
+    server !== undefined && isListening({ host: server.address, port: server.port });
 
 const TABLE = {
-  ledger: {
-    need: 'accept',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isListening({ path: l.ledgerSocket }),
-  },
+  ledger: { need: 'accept', permissions: null, probe: onSocket('ledgerSocket') },
   /** Before `keys`, which calls it. */
   hsm: {
     need: 'beside',
     isWanted: ({ hsm }) => hsm !== undefined,
     permissions: null, // It loads a vendor's library.
-    answers: (_, l) => isListening({ path: l.hsmSocket }),
+    probe: onSocket('hsmSocket'),
   },
-  keys: {
-    need: 'accept',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isListening({ path: l.keysSocket }),
-  },
+  keys: { need: 'accept', permissions: null, probe: onSocket('keysSocket') },
   /** Runs once this gateway has created or joined a cluster. */
   peer: {
     need: 'beside',
     isWanted: (_, l) => existsSync(l.clusterFile),
     permissions: null,
-    answers: (_, l) => isListening({ path: l.shadowSocket }),
+    probe: onSocket('shadowSocket'),
   },
   mailbox: {
     need: 'beside',
     isWanted: ({ tryOut }) => tryOut,
     permissions: null,
-    answers: (_, l) => isListening({ path: l.mailboxSocket }),
+    probe: onSocket('mailboxSocket'),
   },
-  send: {
-    need: 'deliver',
-    isWanted: always,
-    permissions: sendPermissions,
-    answers: (_, l) => isAlive(l.sendHeartbeatSocket),
-  },
-  protect: {
-    need: 'accept',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isAlive(l.protectHeartbeatSocket),
-  },
-  fetch: {
-    need: 'beside',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isListening({ path: l.fetchSocket }),
-  },
-  validate: {
-    need: 'deliver',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isListening({ path: l.validateSocket }),
-  },
+  send: { need: 'deliver', permissions: sendPermissions, probe: (_, l) => isAlive(l.sendHeartbeatSocket) },
+  protect: { need: 'accept', permissions: null, probe: (_, l) => isAlive(l.protectHeartbeatSocket) },
+  fetch: { need: 'beside', permissions: null, probe: onSocket('fetchSocket') },
+  validate: { need: 'deliver', permissions: null, probe: onSocket('validateSocket') },
   render: {
     need: 'beside',
     isWanted: ({ render }) => render !== undefined,
     permissions: null, // It spawns Chromium.
-    answers: (_, l) => isListening({ path: l.renderSocket }),
+    probe: onSocket('renderSocket'),
   },
-  web: {
-    need: 'beside',
-    isWanted: always,
-    permissions: null,
-    answers: (_, l) => isListening({ path: l.webSocket }),
-  },
+  web: { need: 'beside', permissions: null, probe: onSocket('webSocket') },
   portal: {
     need: 'beside',
     isWanted: ({ portal }) => portal !== undefined,
     permissions: portalPermissions,
-    answers: async ({ portal }) =>
-      portal !== undefined && isListening({ host: portal.address, port: portal.port }),
+    probe: onPort('portal'),
   },
   webmail: {
     need: 'beside',
     isWanted: ({ webmail }) => webmail !== undefined,
     permissions: null, // It spawns a sandboxed process for each session.
-    answers: async ({ webmail }) =>
-      webmail !== undefined && isListening({ host: webmail.address, port: webmail.port }),
+    probe: onPort('webmail'),
   },
   publish: {
     need: 'beside',
     isWanted: ({ publish }) => publish !== undefined,
     permissions: publishPermissions,
-    answers: async ({ publish }) =>
-      publish !== undefined && isListening({ host: publish.address, port: publish.port }),
+    probe: onPort('publish'),
   },
   receive: {
     need: 'accept',
-    isWanted: always,
     permissions: receivePermissions,
-    answers: async ({ receive }) => {
+    probe: async ({ receive }) => {
       const all = receive.listeners.map(({ address, port }) => isListening({ host: address, port }));
       return (await Promise.all(all)).every(Boolean);
     },
@@ -132,16 +100,18 @@ export type ProcessName = keyof typeof TABLE;
 
 export const PROCESS_NAMES = Object.keys(TABLE) as readonly ProcessName[];
 
-export const needOf = (name: ProcessName): ProcessRow['need'] => TABLE[name].need;
+const rowOf = (name: ProcessName): ProcessRow => TABLE[name];
+
+export const needOf = (name: ProcessName): ProcessRow['need'] => rowOf(name).need;
 
 export const isWanted = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
-  TABLE[name].isWanted(settings, layout);
+  rowOf(name).isWanted?.(settings, layout) ?? true;
 
 /** Returns the Node.js options that confine a process to its own files, and creates the folders it needs. */
 export const permissionsOf = (name: ProcessName, settings: Settings, layout: Layout): string[] =>
-  TABLE[name].permissions?.(settings, layout) ?? [];
+  rowOf(name).permissions?.(settings, layout) ?? [];
 
 /** Checks the lock as well, because another program could be listening on the port. */
 export async function isUp(name: ProcessName, settings: Settings, layout: Layout): Promise<boolean> {
-  return isLocked(layout.root, name) && TABLE[name].answers(settings, layout);
+  return isLocked(layout.root, name) && rowOf(name).probe(settings, layout);
 }

@@ -23,6 +23,9 @@ const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>
   peer: ['node', 'cluster', 'hsm', 'spool', 'receive'],
 };
 
+/** Chooses the processes to restart. */
+type Selection = (settings: Settings) => ProcessName[];
+
 interface Supervised {
   readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
   readonly started: Promise<unknown>;
@@ -87,17 +90,16 @@ export async function serveRestarts(
   let queue: Promise<unknown> = supervised.started;
   const { read, outdated, renew } = restarter(context, supervised, () => closed);
 
-  type Respond = (response: RestartResponse) => void;
   async function restart(
-    chosen: (settings: Settings) => ProcessName[],
-    notify: Respond,
-    wayBack?: Rollback,
+    select: Selection,
+    notify: (response: RestartResponse) => void,
+    rollback?: Rollback,
   ): Promise<void> {
     const settings = read();
     // Never write to a path of the caller's choice: the supervisor's user controls what every process runs.
-    if (wayBack && wayBack.path !== settingsFileOf(context.settings))
+    if (rollback && rollback.path !== settingsFileOf(context.settings))
       throw new Error('The rollback file is not the configuration file.');
-    const names = chosen(settings);
+    const names = select(settings);
     log.warn({ processes: names }, 'restart requested');
     const restarted = names.filter((name) => isWanted(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
@@ -109,26 +111,23 @@ export async function serveRestarts(
       names.filter((name) => name !== 'web'),
       settings,
     );
-    if (names.includes('web') && (failed.length === 0 || !wayBack)) {
+    if (names.includes('web') && (failed.length === 0 || !rollback)) {
       report(failed, false, true);
       await wait(RESPONSE_GRACE_MS);
       failed.push(...(await renew(['web'], settings)));
     }
-    if (failed.length === 0 || !wayBack || closed) return report(failed, false, false);
+    if (failed.length === 0 || !rollback || closed) return report(failed, false, false);
     log.error({ failed }, 'the new settings failed; restoring the previous ones');
-    if (wayBack.text === null) rmSync(wayBack.path, { force: true });
-    else writeFileSync(wayBack.path, wayBack.text, { flush: true });
+    if (rollback.text === null) rmSync(rollback.path, { force: true });
+    else writeFileSync(rollback.path, rollback.text, { flush: true });
     const previous = read();
     report([...failed, ...(await renew(outdated(previous), previous))], true, false);
   }
 
-  const enqueue = (
-    chosen: (settings: Settings) => ProcessName[],
-    wayBack?: Rollback,
-  ): Promise<RestartResponse> =>
+  const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
     new Promise((notify) => {
       queue = queue
-        .then(() => restart(chosen, notify, wayBack))
+        .then(() => restart(select, notify, rollback))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           notify({ kind: 'refused', problem: error.message });

@@ -105,16 +105,9 @@ function announce({ settings }: ProcessContext): void {
   console.log(lines.join('\n'));
 }
 
-function urlOf({
-  address,
-  port,
-  tls,
-  tlsCertificate,
-}: {
-  address: string;
-  port: number;
-  tls?: string | undefined;
-  tlsCertificate?: string | undefined;
-}): string {
+function urlOf(
+  server: Pick<Settings['web'], 'address' | 'port' | 'tlsCertificate'> & { tls?: string },
+): string {
+  const { address, port, tls, tlsCertificate } = server;
   return `${tlsCertificate === undefined && tls !== 'own-ca' ? 'http' : 'https'}://${bracketed(address)}:${port}/`;
 }

@@ -38,11 +38,11 @@ const READERS: Readonly<Record<string, readonly Principal[]>> = {
   ...Object.fromEntries(TLS_SERVERS.map((server) => [server, [server, 'web', 'backup']])),
 };
 
+/** Additional readers, by the name of the setting itself. */
+const EXTRA_READERS: typeof READERS = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] };
+
 function readersOf({ entry }: NamedPath): Principal[] {
-  const more = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] } as Readonly<
-    Record<string, Principal[]>
-  >;
-  return [...(READERS[String(entry[0])] ?? []), ...(more[String(entry.at(-1))] ?? [])];
+  return [...(READERS[String(entry[0])] ?? []), ...(EXTRA_READERS[String(entry.at(-1))] ?? [])];
 }
 
 export function setSettingsRights(file: string, users: Users): void {

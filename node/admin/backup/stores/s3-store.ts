@@ -184,10 +184,8 @@ async function upload(
 ): Promise<void> {
   let { value: body = Buffer.alloc(0) } = await parts.next();
   if (body.length < PART_BYTES) return void (await textOf(await send({ method: 'PUT', name, body })));
-  const uploadId = tagIn(
-    await textOf(await send({ method: 'POST', name, query: { uploads: '' } })),
-    'UploadId',
-  );
+  const created = await textOf(await send({ method: 'POST', name, query: { uploads: '' } }));
+  const uploadId = tagIn(created, 'UploadId');
   if (uploadId === '') throw notS3();
   try {
     const listed: string[] = [];

@@ -3,7 +3,7 @@ import type { BackupPlan, BackupTarget } from '#domain/admin/backup/backup-plan.
 import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { type BackupJob, startJob } from '#node/admin/backup/start-job.ts';
+import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
