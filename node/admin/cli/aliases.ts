@@ -113,6 +113,18 @@ export const RENAMED_COMMANDS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
+/** Commands that other mail servers have and Sealgate does not, each with what to use instead. */
+export const COMMAND_HINTS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    stop: 'To stop the gateway: systemctl stop sealgate\nTo halt only mail: sealgate system run-level stopped --reason TEXT',
+    restart:
+      'To restart the gateway: systemctl restart sealgate\nTo restart one process: sealgate system restart PROCESS --reason TEXT',
+    mailq: 'To list the queue: sealgate queue list',
+    'queue flush':
+      'To attempt delivery now: sealgate queue retry ID, or sealgate queue retry --domain DOMAIN --reason TEXT',
+  }),
+);
+
 const CA_FILE = { 'ca-file': 'authority' };
 const CLOUD = { 'outbound-via': 'way-out', 'bypass-meetings': 'meetings-pass' };
 const DEVICE = { 'messages-per-hour': 'mails-per-hour' };

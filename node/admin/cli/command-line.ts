@@ -5,7 +5,7 @@
  * command runs.
  */
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { RENAMED_COMMANDS } from './aliases.ts';
+import { COMMAND_HINTS, RENAMED_COMMANDS } from './aliases.ts';
 import { type Command, UsageError } from './core/command.ts';
 import { commandHelp, fullListing, overviewHelp, topicHelp, usage } from './help.ts';
 import { defaultCommand, loadTopic, TOPICS } from './topics.ts';
@@ -65,9 +65,10 @@ export async function commandLine(words: readonly string[]): Promise<number> {
     console.error(lines.join('\n'));
     return 2;
   };
+  const advice = (typed: string) => (COMMAND_HINTS.has(typed) ? `\n${COMMAND_HINTS.get(typed)}` : null);
   if (commands.size === 0)
     return fail(
-      `sealgate: unknown command '${first}'${suggestion(first, [...TOPICS.keys(), 'help', 'version'])}`,
+      `sealgate: unknown command '${first}'${advice(first) ?? suggestion(first, [...TOPICS.keys(), 'help', 'version'])}`,
       'See: sealgate --help',
     );
 
@@ -75,7 +76,8 @@ export async function commandLine(words: readonly string[]): Promise<number> {
   // A word after the topic is either an argument of the default command or a mistyped subcommand.
   const word = isImplicit && commands.size > 1 ? argv[0]?.match(/^[^-].*/s)?.[0] : undefined;
   const subcommands = [...commands.keys()].flatMap((key) => key.split(' ').slice(1));
-  const hint = (): string => (word === undefined ? '' : suggestion(word, subcommands));
+  const hint = (): string =>
+    word === undefined ? '' : (advice(`${topic} ${word}`) ?? suggestion(word, subcommands));
   if (!command || (word !== undefined && !command.args))
     return fail(
       `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${hint()}`}`,

@@ -13,6 +13,7 @@ import {
 
 export interface ParsedArguments {
   readonly globals: Values<typeof GLOBAL_OPTIONS>;
+  readonly parameters: readonly { key: string; label: string; parameter: Parameter }[];
   /** Converts the command's own values, which may read files. */
   readInput(): Record<string, unknown>;
 }
@@ -92,6 +93,7 @@ export function parseArguments(name: string, command: Command, argv: readonly st
   return {
     // Some commands have an `--at` of their own, with another meaning.
     globals: { ...Object.fromEntries(globals), ...('at' in options && { at: undefined }) },
+    parameters,
     readInput: () =>
       Object.fromEntries(
         parameters.map(({ key, parameter, label, value }) => [key, parameter.read(value, label)]),

@@ -1,12 +1,13 @@
 /** Runs one command: parses its arguments, connects to the gateway, and prints its result or error. */
 import { momentText } from '#node/admin/audit/moment.ts';
-import { adminClient, type OperatorPassword } from '#node/admin/client/admin-client.ts';
+import { adminClient, CommandFailed, type OperatorPassword } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import { type Command, type CommandContext, UsageError } from './core/command.ts';
 import { failureMessage } from './core/errors.ts';
+import { describeInvalid } from './core/invalid-input.ts';
 import { moment, replayTo } from './core/moment.ts';
 import { render } from './core/output.ts';
 import { type ParsedArguments, parseArguments } from './parse.ts';
@@ -14,7 +15,8 @@ import { type ParsedArguments, parseArguments } from './parse.ts';
 /** Returns the exit code, 0 or 1. Throws `UsageError`. */
 export async function runCommand(name: string, command: Command, argv: readonly string[]): Promise<number> {
   if (!command.run) throw new UsageError(`unexpected argument '${argv[0]}'`);
-  const { globals, readInput } = parseArguments(name, command, argv);
+  const { globals, parameters, readInput } = parseArguments(name, command, argv);
+  let input: Record<string, unknown> = {};
   try {
     const settings = loadSettings(globals.config, globals.data);
     const layout = layoutOf(settings.data);
@@ -25,7 +27,7 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const past = globals.at === undefined ? null : moment.parse(globals.at, '--at');
     const at = past && momentText(past);
     const operator = readCredentials(globals);
-    const input = readInput();
+    input = readInput();
     const api = createApi(adminClient(layout, operator, at));
     const { json } = globals;
     const context: CommandContext = {
@@ -39,6 +41,16 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     };
     return (await command.run(context, input)) === false ? 1 : 0;
   } catch (error) {
+    if (error instanceof CommandFailed && error.invalid.length > 0) {
+      const given = parameters.map(({ key, label, parameter: { type } }) => ({
+        key,
+        label,
+        type,
+        value: input[key],
+      }));
+      console.error([...new Set(error.invalid.map((field) => describeInvalid(field, given)))].join('; '));
+      return 1;
+    }
     const message = error instanceof TextFileError ? error.message : failureMessage(error);
     if (message === null) throw error;
     console.error(message);

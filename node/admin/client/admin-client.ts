@@ -24,14 +24,23 @@ import { startCommandOf } from '#node/platform/runtime/unit.ts';
 const BAD_CREDENTIALS =
   'Incorrect operator name or password. With two-factor authentication, also pass an unused code: --operator-code CODE';
 
+/** A field of a request that failed validation. `field` is its dotted path. */
+export interface InvalidField {
+  readonly field: string;
+  readonly message: string;
+  readonly value?: unknown;
+}
+
 /** Ends the command with exit code 1 and this text. The tRPC client would wrap an error of any other base class. */
 export class CommandFailed extends TRPCClientError<AdminRouter> {
   /** The error code, if the gateway refused the request. */
   readonly refusal: string | null;
-  constructor(message: string, refusal: string | null = null) {
+  readonly invalid: readonly InvalidField[];
+  constructor(message: string, refusal: string | null = null, invalid: readonly InvalidField[] = []) {
     super(message);
     Object.setPrototypeOf(this, new.target.prototype); // The base class sets its own.
     this.refusal = refusal;
+    this.invalid = invalid;
   }
 }
 
@@ -82,8 +91,9 @@ export function adminClient(
   const user = systemUser(layout);
   const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
   const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
-  const call = <T>(method: 'GET' | 'POST', path: string, body: string | null): Promise<T> =>
+  const call = <T>(method: 'GET' | 'POST', path: string, input: unknown): Promise<T> =>
     new Promise((resolve, reject) => {
+      const body = method === 'POST' ? JSON.stringify(input) : null;
       const headers = {
         [REQUEST_HEADER]: 'cli',
         ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
@@ -98,7 +108,7 @@ export function adminClient(
         response.on('end', () => {
           try {
             if (response.statusCode === 401 && account !== null) throw new CommandFailed(BAD_CREDENTIALS);
-            resolve(resultOf<T>(JSON.parse(Buffer.concat(chunks).toString('utf8'))));
+            resolve(resultOf<T>(JSON.parse(Buffer.concat(chunks).toString('utf8')), input));
           } catch (error) {
             const invalid = `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`;
             reject(error instanceof CommandFailed ? error : new CommandFailed(invalid));
@@ -111,9 +121,9 @@ export function adminClient(
   return {
     query: (procedure, input) => {
       const search = input === undefined ? '' : `?input=${encodeURIComponent(JSON.stringify(input))}`;
-      return call('GET', `/trpc/${procedure}${search}`, null);
+      return call('GET', `/trpc/${procedure}${search}`, input);
     },
-    change: (procedure, input) => call('POST', `/trpc/${procedure}`, JSON.stringify(input)),
+    change: (procedure, input) => call('POST', `/trpc/${procedure}`, input),
   };
 }
 
@@ -123,16 +133,18 @@ interface ApiResponse {
     readonly message: string;
     readonly data?: {
       readonly refusal?: string | null;
-      readonly invalid?: readonly { field: string; message: string }[] | null;
+      readonly invalid?: readonly InvalidField[] | null;
     };
   };
 }
 
-function resultOf<T>(response: ApiResponse): T {
-  if (response.result) return response.result.data as T;
-  const invalid = response.error?.data?.invalid?.map((i) => `${i.field}: ${i.message}`).join('; ');
-  const message = invalid || response.error?.message || 'empty response from the gateway';
-  throw new CommandFailed(message, response.error?.data?.refusal ?? null);
+function resultOf<T>({ result, error }: ApiResponse, input: unknown): T {
+  if (result) return result.data as T;
+  const valueAt = (field: string) => field.split('.').reduce((inner, key) => Object(inner)[key], input);
+  const invalid = (error?.data?.invalid ?? []).map((one) => ({ ...one, value: valueAt(one.field) }));
+  const problems = invalid.map(({ field, message }) => `${field}: ${message}`).join('; ');
+  const message = problems || error?.message || 'empty response from the gateway';
+  throw new CommandFailed(message, error?.data?.refusal ?? null, invalid);
 }
 
 /** The system account behind a command, for the audit log. Null for the gateway's own user, unless it was reached through `sudo`. */

@@ -147,7 +147,7 @@ describe('a queued message', () => {
       () => 'still there',
     );
     for (const id of ['test-gateway', one.spoolId.slice(0, one.spoolId.lastIndexOf('.') + 1)])
-      assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /no longer in the queue/);
+      assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /not in the queue/);
     await done('queue', 'delete', one.spoolId, '--reason', 'test');
   });
 });

@@ -207,7 +207,7 @@ describe('a directory that is queried on demand', () => {
     await set(slapd.url, null);
     const ask = ['directories', 'ask', 'office'];
     const wrong = await sealgate(...ask, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
-    assert.match(wrong.err, /waitMinutes/);
+    assert.match(wrong.err, /--wait-minutes must be a number/);
     const options = ['--partners', 'client.example, jo@other.example', '--if-silent', 'strictest'];
     const told = await done(...ask, 'yes', ...options, '--reason', 'new colleagues', '--json');
     const { lookup } = JSON.parse(told) as { lookup: DirectoryLookup };

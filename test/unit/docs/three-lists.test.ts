@@ -70,7 +70,8 @@ for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|con
 const COMMANDS = [...(await loadAllCommands())].filter(([, { run }]) => run);
 
 function asksGateway(code: string, seen = new Set<string>()): boolean {
-  if (/\.(?:query|mutate)\(|\bapplyToOne\(|\bplanFile\(|\bexportState\(/.test(code)) return true;
+  if (/\.(?:query|mutate)[()]|\bquery\(api\)|\bapplyToOne\(|\bplanFile\(|\bexportState\(/.test(code))
+    return true;
   const called = [...found(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
   for (const name of called) seen.add(name);
   return called.some((name) => asksGateway(declarations.get(name) ?? '', seen));

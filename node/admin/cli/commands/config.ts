@@ -82,7 +82,9 @@ export const commands: Commands = {
         { file, ignored, warnings },
         findings,
         findings.length === 0 &&
-          (file === '' ? 'there is no sealgate.yaml here: the gateway would start in demo mode' : 'correct'),
+          (file === ''
+            ? 'there is no sealgate.yaml here: the gateway would start in demo mode'
+            : `No problems found in ${file}.`),
       );
       return problems.length === 0;
     },

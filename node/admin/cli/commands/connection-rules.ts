@@ -28,16 +28,15 @@ export const formatLimit = (value: Limit['value']): string =>
     : String(value ?? '-');
 
 /** Null resets the limit. NaN must not get through, because JSON would turn it into null. */
-const limit = (description: string, factor = 1) =>
-  option(
-    valueType('N|default', (text, label) => {
-      if (text === 'default') return null;
-      if (!/^\d+(\.\d+)?$/.test(text))
-        throw new UsageError(`${text} is not a number; use \`default\` for the value in sealgate.yaml`);
-      return decimal.parse(text, label) * factor;
-    }),
-    description,
-  );
+function limit(description: string, factor = 1) {
+  const type = valueType('N|default', (text, label) => {
+    if (text === 'default') return null;
+    if (!/^\d+(\.\d+)?$/.test(text))
+      throw new UsageError(`${text} is not a number; use \`default\` for the value in sealgate.yaml`);
+    return decimal.parse(text, label) * factor;
+  });
+  return option({ ...type, factor }, description);
+}
 
 const dnsCheck = (subject: string) =>
   option(

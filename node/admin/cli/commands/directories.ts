@@ -17,10 +17,12 @@ import {
   flag,
   option,
   optionalArg,
+  optionName,
   reason,
   UsageError,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
+import { describeInvalid } from '../core/invalid-input.ts';
 import {
   flatten,
   formatTime,
@@ -203,7 +205,10 @@ export const commands: Commands = {
       });
       const result = state ? directoryLookupSchema.safeParse({ ...current.lookup, ...changes }) : null;
       const issue = result?.error?.issues[0];
-      if (issue) throw new UsageError(`${issue.path.join('.')}: ${issue.message}`);
+      if (issue)
+        throw new UsageError(
+          describeInvalid({ field: lookupOption(String(issue.path[0])), message: issue.message }),
+        );
       const lookup = result?.data ?? null;
       await api.directories.set.mutate({ settings: { ...current, lookup }, reason });
       print({ name, lookup }, `on-demand lookup is ${state ? 'on' : 'off'}`);
@@ -217,6 +222,10 @@ export const commands: Commands = {
     run: mutate((api) => api.directories.remove, 'removed'),
   }),
 };
+
+const lookupOption = (setting: string): string =>
+  ({ answerMinutes: '--cache-minutes', otherwise: '--if-unavailable' })[setting] ??
+  `--${optionName(setting)}`;
 
 const describeHalt = ({ what, name, before, after }: HaltReason): string =>
   what === 'rule' ? `no user would match the rule ${name}` : `${what} ${name}: ${before} → ${after}`;

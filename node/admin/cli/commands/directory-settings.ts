@@ -2,6 +2,7 @@
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { flag, need, option, reason, UsageError, type Values } from '../core/command.ts';
+import { describeInvalid } from '../core/invalid-input.ts';
 import {
   caFile,
   defined,
@@ -94,7 +95,7 @@ export function mergeDirectory(current: DirectorySettings, input: SettingsInput)
     throw new UsageError(`${label}: at least ${issue.minimum}`);
   if (issue?.code === 'too_big' && issue.origin === 'number')
     throw new UsageError(`${label}: at most ${issue.maximum}`);
-  throw new UsageError(`${label}: ${issue?.message}`);
+  throw new UsageError(describeInvalid({ field: label, message: issue?.message ?? '' }));
 }
 
 /** Undefined if neither `--name` nor `--no-name` was given. */

@@ -14,7 +14,7 @@ import {
 } from '../core/command.ts';
 import { ldapOptions, ldapUser } from '../core/ldap.ts';
 import { table } from '../core/output.ts';
-import { caFile, defined, list, oneOf, orEmpty, serverCaFile, valueType } from '../core/values.ts';
+import { caFile, defined, list, oneOf, orEmpty, serverCaFile } from '../core/values.ts';
 
 type Search = Input<'keySearch.set'>['search'];
 
@@ -106,7 +106,7 @@ export const commands: Commands = {
     options: {
       never: option(list('ADDRESS'), 'Addresses or domains that are never looked up'),
       wait: option(
-        valueType('SECONDS', (text) => Number(text) * 1000),
+        { placeholder: 'SECONDS', factor: 1000, parse: (text: string) => Number(text) * 1000 },
         'Timeout for one lookup on all servers',
       ),
       reason,

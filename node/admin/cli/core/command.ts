@@ -25,6 +25,8 @@ export interface ValueType<Value> {
   readonly placeholder: string;
   /** Offered by shell completion. */
   readonly choices?: readonly string[];
+  /** The typed number is multiplied by this, as from seconds to milliseconds. */
+  readonly factor?: number;
   /** `label` names the parameter in error messages. */
   parse(text: string, label: string): Value;
 }

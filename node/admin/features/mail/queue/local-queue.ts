@@ -50,7 +50,7 @@ import { releaseOutcome } from './release-outcome.ts';
 import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
 import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
 
-export const NOT_QUEUED = 'This message is no longer in the queue.';
+export const NOT_QUEUED = 'This message is not in the queue.';
 export const NOT_HELD = 'This message is not in quarantine.';
 
 export interface LocalQueueList {

@@ -247,7 +247,7 @@ describe('keys and certificates', () => {
     await good(run('certs', 'profile', bob, 'strong', '--reason', 'contract'));
     assert.match(await good(run('certs', 'show', id)), /AES-256-GCM, rsa-oaep-sha256, .*profile strong/);
     await good(run('certs', 'profile', bob, 'automatic', '--reason', 'contract ended'));
-    await refused(['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'], /profile/);
+    await refused(['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'], /^PROFILE is not valid$/m);
   });
 
   it('the internal CAs are listed, and a new one takes over issuing', async () => {
@@ -263,7 +263,10 @@ describe('keys and certificates', () => {
         ['people-2', 'people'],
       ],
     );
-    await refused(['authorities', 'create', '--purpose', 'dogs', '--reason', 'a trial'], /purpose/);
+    await refused(
+      ['authorities', 'create', '--purpose', 'dogs', '--reason', 'a trial'],
+      /^--purpose must be one of people, servers$/m,
+    );
   });
 
   it('an internal certificate is permanently revoked and appears in the CRL, which OpenSSL reads', async () => {
@@ -412,7 +415,8 @@ describe('messages', () => {
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    await refused(['queue', 'retry', queueId], /no longer in the queue/);
+    await refused(['queue', 'retry', queueId], /not in the queue/);
+    await refused(['queue', 'retry', 'never-existed'], /^This message is not in the queue\.$/m);
   });
 
   it('a quarantined one is listed with its reason, and is deleted, or released and processed again', async () => {

@@ -31,6 +31,15 @@ it('keeps take-over on when other groups get the seats', async () => {
   assert.deepEqual((await changed(['--seats', 'Board']))?.seats, { groups: ['Board'], takesOver: true });
 });
 
+it('names the option that has an invalid value', async () => {
+  await assert.rejects(changed(['--publish', 'maybe']), { message: /^--publish must be one of [a-z, ]+$/ });
+  const lookup = ['directories', 'lookup', 'office', 'yes', '--cache-minutes', 'ten', '--reason', 'test'];
+  await assert.rejects(
+    runWith(() => [{ settings: before }], ...lookup),
+    { message: '--cache-minutes must be a number' },
+  );
+});
+
 it('rejects contradictory options and an empty password file', async () => {
   await assert.rejects(changed(['--start-tls', '--no-start-tls']), /not both/);
   await assert.rejects(changed(['--user', 'none', '--password-file', 'secret.txt']), /leave out/);

@@ -50,6 +50,6 @@ describe('config check', () => {
     assert.equal(code, 1);
     assert.match(out, /every user may read the PIN: chmod 600/);
     chmodSync(file, 0o600);
-    assert.equal(await good(cli('--config', config)('config', 'check')), 'correct\n');
+    assert.equal(await good(cli('--config', config)('config', 'check')), `No problems found in ${config}.\n`);
   });
 });

@@ -12,7 +12,7 @@ const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
 
 describe('a long list in the CLI', () => {
   const listed = (input: { all?: boolean; sort?: 'sinceMs'; descending?: boolean }) =>
-    fetchPages({ all: false, sort: undefined, descending: false, ...input }, async (paging) =>
+    fetchPages({ search: '', all: false, sort: undefined, descending: false, ...input }, async (paging) =>
       paginate(ROWS, paging),
     );
 

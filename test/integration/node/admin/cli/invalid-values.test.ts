@@ -1,0 +1,58 @@
+/** A value that the gateway's schemas reject is explained in one sentence that names the option. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, before, it } from 'node:test';
+import { z } from 'zod';
+import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
+import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-values-'));
+
+/** Validates with the real schemas. A valid request gets the one result that a command here reads. */
+const server = createServer(async (request, response) => {
+  const url = new URL(request.url ?? '', 'http://gateway');
+  const input = JSON.parse(url.searchParams.get('input') ?? ((await text(request)) || '{}'));
+  const schema = ADMIN_PROCEDURES.find(({ name }) => url.pathname === `/trpc/${name}`)?.input;
+  const issues = schema instanceof z.ZodType ? schema.safeParse(input).error?.issues : undefined;
+  const invalid = issues?.map(({ path, message }) => ({ field: path.join('.'), message }));
+  const result = { data: { search: keySearchSchema.parse({ sources: [] }) } };
+  response.end(JSON.stringify(invalid ? { error: { data: { invalid } } } : { result }));
+});
+
+before(async () => {
+  const { webSocket } = layoutOf(folder);
+  mkdirSync(dirname(webSocket), { recursive: true });
+  await once(server.listen(webSocket), 'listening');
+});
+after(() => {
+  server.close();
+  rmSync(folder, { recursive: true });
+});
+
+for (const [command, sentence] of [
+  ['stats --range 1y', /^--range must be one of 24h, 7d, 30d$/],
+  ['ca create --purpose dogs --reason test', /^--purpose must be one of people, servers$/],
+  ['domains recipients example.org all', /^CHECK must be one of mail-server, users, none$/],
+  ['certs profile a@example.org odd --reason test', /^PROFILE is not valid$/],
+  ['reissue start --revocation-reason odd --reason test', /^--revocation-reason must be one of [\w, ]+$/],
+  ['system log-level debug --minutes ten', /^--minutes must be a number$/],
+  ['system log-level debug --minutes 1.5', /^--minutes must be a whole number$/],
+  ['tokens create test --scope all --days 0', /^--days must be at least 1$/],
+  ['audit stamps --every 99999999 --reason test', /^--every must be at most \d+$/],
+  ['key-servers limits --wait 9999 --reason test', /^--wait must be at most \d{1,3}$/],
+  ['connection-rules set-limits --size-mb 999999 --reason test', /^--size-mb must be at most \d{1,4}$/],
+  [`devices remove scanner --reason ${'x'.repeat(9999)}`, /^--reason must have at most \d+ characters$/],
+] as const) {
+  it(command.slice(0, 60), async () => {
+    const { code, err } = await cli('--data', folder)(...command.split(' '));
+    assert.equal(code, 1, err);
+    assert.match(err.trimEnd(), sentence);
+  });
+}
