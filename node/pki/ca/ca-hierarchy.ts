@@ -40,7 +40,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { generateKey } from './generate-key.ts';
+import { generateKey, joinDrafts } from './generate-key.ts';
 import {
   authoritySigner,
   caCertificateUrl,
@@ -71,7 +71,10 @@ export async function ensureAuthority(
     ...(await Promise.all(purposes.map((p) => subordinate(ports, settings, root, p, state, meta)))),
   ];
   try {
-    await record(ports, all, { stream: authorityStream(ROOT_AUTHORITY_ID), version: 0 });
+    await appendWithRetry(ports.ledger, joinDrafts(all), {
+      stream: authorityStream(ROOT_AUTHORITY_ID),
+      version: 0,
+    });
   } catch (error) {
     if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
   }
@@ -98,36 +101,8 @@ export async function createIssuing(
     (item) => item === purpose || state[item] === ROOT_AUTHORITY_ID,
   );
   const created = await Promise.all(missing.map((p) => subordinate(ports, settings, parent, p, state, meta)));
-  await record(ports, created, { stream: ISSUING_STREAM, version });
+  await appendWithRetry(ports.ledger, joinDrafts(created), { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
-}
-
-async function record(
-  ports: CaPorts,
-  created: readonly NewAuthority[],
-  expect: { stream: string; version: number },
-): Promise<void> {
-  const drafts: Draft[] = [];
-  for (const item of created) drafts.push(...item.drafts(drafts.length));
-  await appendWithRetry(ports.ledger, drafts, expect);
-}
-
-export function subordinate(
-  ports: CaPorts,
-  settings: CaSettings,
-  parent: Parent,
-  purpose: AuthorityPurpose,
-  issuing: IssuingAuthorities,
-  meta: CommandMeta,
-): Promise<NewAuthority> {
-  const number = nextAuthorityNumber(issuing, purpose);
-  const order = {
-    authorityId: `${purpose}-${number}`,
-    purpose,
-    algorithm: purpose === 'people' ? settings.issuingKey : settings.serversKey,
-    name: nameBelow(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`),
-  };
-  return makeSubordinate(ports, parent, order, meta);
 }
 
 /** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
@@ -179,15 +154,19 @@ export async function makeRoot(
   };
 }
 
-export interface Parent extends Pick<NewAuthority, 'facts' | 'certificate' | 'sign'> {}
-
 /** The new CA starts issuing as soon as its events are recorded. */
-async function makeSubordinate(
+export async function subordinate(
   ports: CaPorts,
-  parent: Parent,
-  { authorityId, purpose, algorithm, name }: SubordinateOrder,
+  settings: CaSettings,
+  parent: Omit<NewAuthority, 'drafts'>,
+  purpose: AuthorityPurpose,
+  issuing: IssuingAuthorities,
   meta: CommandMeta,
 ): Promise<NewAuthority> {
+  const number = nextAuthorityNumber(issuing, purpose);
+  const authorityId = `${purpose}-${number}`;
+  const algorithm = purpose === 'people' ? settings.issuingKey : settings.serversKey;
+  const name = nameBelow(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
   const { keyId, publicKey, sign, draft } = await makeKey(ports, authorityId, algorithm, meta);
   const { crlUrl } = parent.facts;
   const certificate = await issueSubordinate(
@@ -223,13 +202,6 @@ async function makeSubordinate(
       draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, from + 3),
     ],
   };
-}
-
-export interface SubordinateOrder {
-  readonly authorityId: string;
-  readonly purpose: AuthorityPurpose;
-  readonly algorithm: KeyAlgorithm;
-  readonly name: AuthorityName;
 }
 
 async function makeKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm, meta: CommandMeta) {

@@ -75,13 +75,13 @@ export function currentSmimeKeys(
   renewBeforeMs: number,
 ): SmimeKeys | null {
   const recorded = models.people.person(address)?.smime;
-  const ours = new Set(recorded ? keysOf(recorded).map(({ certificate }) => certificate) : []);
+  const assigned = new Set(recorded ? keysOf(recorded).map(({ certificate }) => certificate) : []);
   const all = certifiedKeys(models, address).filter(({ certificate, key }) => {
     const { facts, status, trust, origin } = certificate;
     if (key.status !== 'active' || status !== 'known' || trust === 'distrusted') return false;
     if (at < facts.notBefore || at > facts.notAfter) return false;
     if (isOnlyInDirectory(certificate) || isIssuerRevoked(models, certificate)) return false;
-    return origin !== 'own-ca' || (ours.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
+    return origin !== 'own-ca' || (assigned.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
   // Post-quantum keys are kept apart, because most recipients do not support them.
   const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;

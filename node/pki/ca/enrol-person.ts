@@ -13,8 +13,8 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import type { CertifiedKey } from '#domain/users/person.ts';
 import {
+  type CertifiedKey,
   keysOf,
   type Person,
   type PersonCommand,
@@ -30,7 +30,7 @@ import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EffectiveProfile, profileFor } from './effective-profile.ts';
-import { generateKey } from './generate-key.ts';
+import { generateKey, joinDrafts } from './generate-key.ts';
 import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
 import { authoritySigner, issuerUrls, type OwnAuthority } from './own-authority.ts';
 
@@ -181,18 +181,13 @@ async function certifyPerson(
       algorithm,
     })),
   );
-  const all = [...classical, ...others];
   const { postQuantum: _, ...smime } = present ?? smimeKeysOf(classical);
   return {
     smime: {
       ...smime,
       ...(others.length > 0 && { postQuantum: others.map(({ certified }) => certified) }),
     },
-    drafts(from) {
-      const drafts: Draft[] = [];
-      for (const item of all) drafts.push(...item.drafts(from + drafts.length));
-      return drafts;
-    },
+    drafts: (from) => joinDrafts([...classical, ...others], from),
   };
 }
 

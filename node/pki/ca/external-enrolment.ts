@@ -144,7 +144,6 @@ async function begin(
 ): Promise<Waiting | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
   const { address, name, keepsRefusedKey } = person;
   const { url } = issuer;
-  const own = stepOf(meta, 'request');
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
   const before = foldStream(externalRequestDecider, stored);
@@ -162,7 +161,7 @@ async function begin(
     drafts.push(created.key.draft(1));
   }
   const requested = { type: 'ExternallyRequested', ...sent, issuer: url, at: meta.atMs } as const;
-  drafts.unshift(draftOf(externalRequestDecider, stream, requested, own, 0));
+  drafts.unshift(draftOf(externalRequestDecider, stream, requested, stepOf(meta, 'request'), 0));
   await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
   return externalRequestDecider.evolve(before, requested) as Waiting;
 }
@@ -190,8 +189,7 @@ async function activateCertificate(ports: IssuerPorts, address: string, meta: Co
   const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
-  const own = stepOf(meta, 'use');
-  await execute(ports.ledger, personDecider, personStream(address), command, own);
+  await execute(ports.ledger, personDecider, personStream(address), command, stepOf(meta, 'use'));
 }
 
 // A certificate from an external issuer that was verified to match the request.

@@ -21,7 +21,7 @@ import {
   keyResidenceDecider,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeyAlgorithm, SecretPlace } from '#node/pki/keys/port.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
@@ -31,8 +31,6 @@ export interface KeyToRecord {
   /** The event, at position `index` of the request's batch. Its stream is new, so it needs no expected version. */
   draft(index: number): Draft;
 }
-
-type NewKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
@@ -51,42 +49,33 @@ export async function generateKey(
   const place = { stream, version: 1, kind: 'KeyGenerated' };
   const residence = await readKeyResidence(ports);
   const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
-  const created = await (inHsm
-    ? generateInHsm(ports, algorithm, place)
-    : generateSealed(ports, algorithm, owner, place));
-  const { publicKey, ...storage } = created;
-  if (keyStream(created.keyId) !== stream)
+  const created = inHsm
+    ? await ports.keys.generateInHsm({ algorithm, place })
+    : await ports.keys.generate({ algorithm, subject: subjectOf(owner), place });
+  const { keyId, publicKey } = created;
+  if (keyStream(keyId) !== stream)
     throw new Error('the key id from the keys process does not match its stream');
   const facts: KeyFacts = {
     technology: 'smime',
     usage,
     owner,
     publicKey: toBase64Url(publicKey),
-    ...storage,
+    keyId,
+    ...('secret' in created
+      ? { secret: recordSecret(created.secret) }
+      : { resident: { [created.gateway]: created.uri } }),
   };
   return {
-    keyId: created.keyId,
+    keyId,
     publicKey,
     draft: (index) =>
       draftOf(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
   };
 }
 
-async function generateSealed(
-  { keys }: Pick<CaPorts, 'keys'>,
-  algorithm: KeyAlgorithm,
-  owner: KeyOwner,
-  place: SecretPlace,
-): Promise<NewKey> {
-  const { secret, ...created } = await keys.generate({ algorithm, subject: subjectOf(owner), place });
-  return { ...created, secret: recordSecret(secret) };
-}
-
-async function generateInHsm(
-  { keys }: Pick<CaPorts, 'keys'>,
-  algorithm: KeyAlgorithm,
-  place: SecretPlace,
-): Promise<NewKey> {
-  const { keyId, publicKey, gateway, uri } = await keys.generateInHsm({ algorithm, place });
-  return { keyId, publicKey, resident: { [gateway]: uri } };
+/** The events of several new keys and certificates, numbered consecutively from `from` within the request's batch. */
+export function joinDrafts(items: readonly { drafts(from: number): Draft[] }[], from = 0): Draft[] {
+  const drafts: Draft[] = [];
+  for (const item of items) drafts.push(...item.drafts(from + drafts.length));
+  return drafts;
 }

@@ -11,11 +11,11 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { KeyEvent } from '#domain/pki/keys/key-record.ts';
 import {
   importSubject,
   isImported,
   type KeyCommand,
+  type KeyEvent,
   type KeyFacts,
   keyRecordDecider,
   keyStream,

@@ -31,12 +31,6 @@ export type PersonRequestResult =
   | { readonly kind: 'done'; readonly request: Uint8Array }
   | { readonly kind: 'refused'; readonly refusal: PersonRefusal | 'not-our-domain' };
 
-interface PersonRequest {
-  readonly key: KeyToRecord;
-  /** PKCS#10, DER. */
-  readonly request: Uint8Array;
-}
-
 export async function requestForPerson(
   ports: CaPorts,
   settings: CaSettings,
@@ -64,7 +58,9 @@ export async function makePersonRequest(
     readonly algorithm?: KeyAlgorithm | undefined;
   },
   meta: CommandMeta,
-): Promise<({ readonly kind: 'done' } & PersonRequest) | Extract<PersonRequestResult, { kind: 'refused' }>> {
+): Promise<
+  { kind: 'done'; key: KeyToRecord; request: Uint8Array } | Extract<PersonRequestResult, { kind: 'refused' }>
+> {
   const address = addressKey(person.address);
   const name = address.slice(address.lastIndexOf('@') + 1);
   const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(name));

@@ -59,13 +59,7 @@ export async function ensureCrl(
     const lines = crlEntries(own.state, thisUpdate);
     let signature = new Uint8Array();
     const der = await issueCrl(
-      {
-        issuer: own.certificate,
-        lines,
-        number,
-        thisUpdateMs: thisUpdate,
-        nextUpdateMs: nextUpdate,
-      },
+      { issuer: own.certificate, lines, number, thisUpdateMs: thisUpdate, nextUpdateMs: nextUpdate },
       async (scheme, tbs) => {
         signature = Uint8Array.from(await authoritySigner(ports, own)(scheme, tbs));
         return signature;

@@ -61,16 +61,12 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
   const submit = (command: ReissueCommand) =>
     execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
 
-  async function catchUp(): Promise<void> {
-    await feed.reached((await ledger.head()).position);
-  }
-
   return async () => {
     const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
     if (reissue.status !== 'running') return false;
     if (begunAt !== reissue.begunAt) attempts.clear();
     begunAt = reissue.begunAt;
-    await catchUp();
+    await feed.reached((await ledger.head()).position);
     const { plan, people } = reissue;
     const pending = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
     const next = pending.filter(({ address }) => (attempts.get(address)?.count ?? 0) < ROUNDS_MAX);

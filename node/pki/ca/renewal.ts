@@ -36,9 +36,8 @@ export async function renewOpenPgpKeys(
     if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
     const key = models.ownKeys.get(openPgp.keyId);
     if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
-    const stepMeta = stepOf(meta, address);
     try {
-      if (await renewOpenPgpKey(ports, [openPgp.keyId], stepMeta)) renewed += 1;
+      if (await renewOpenPgpKey(ports, [openPgp.keyId], stepOf(meta, address))) renewed += 1;
     } catch (error) {
       if (isLogUnavailable(error)) throw error; // This affects every key.
       onFailure(address, (error as Error).message);

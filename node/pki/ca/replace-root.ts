@@ -6,7 +6,6 @@
  * private keys are kept so that old mail can still be decrypted.
  */
 
-import type { Draft } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import { authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -22,6 +21,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import { makeRoot, subordinate } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { joinDrafts } from './generate-key.ts';
 import { readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 
@@ -46,9 +46,7 @@ export async function replaceRoot(
   const intermediates = (['people', 'servers'] as const).map((p) =>
     subordinate(ports, settings, root, p, state, meta),
   );
-  const drafts: Draft[] = [];
-  for (const item of [root, ...(await Promise.all(intermediates))])
-    drafts.push(...item.drafts(drafts.length));
+  const drafts = joinDrafts([root, ...(await Promise.all(intermediates))]);
 
   async function add<C, E extends { readonly type: string }, S>(
     decider: Decider<C, E, S, string>,

@@ -6,29 +6,28 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { authoritySigner, readAuthority } from './own-authority.ts';
-import { type RequestPorts, startCertificateIssuer } from './process-certificates.ts';
+import {
+  type RequestedCertificate,
+  type RequestPorts,
+  startCertificateIssuer,
+} from './process-certificates.ts';
 
 const VALIDITY_DAYS = 30;
 const RENEW_BEFORE_MS = 15 * DAY_MS; // Covers the longest time that the log could stay read-only unnoticed.
 
-export interface ResponderCertificatesOptions extends RequestPorts {
-  readonly folder: string;
-}
-
 /** Returns a function that stops the renewal. */
-export function startResponderCertificates(options: ResponderCertificatesOptions): () => void {
+export function startResponderCertificates(options: RequestPorts & { readonly folder: string }): () => void {
   const { ports, models, node, folder, nowMs } = options;
   /** Excludes an offline root. */
   const activeAuthorities = () =>
     [...models.authorities.authorities()].filter(
       ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
     );
-  const responder = {
+  const responder: RequestedCertificate = {
     folder,
     renewBeforeMs: RENEW_BEFORE_MS,
-    fits: (certificates: readonly { readonly issuer: { readonly key: string } }[]) =>
-      certificates.length >= activeAuthorities().length,
-    async issue(publicKey: Uint8Array) {
+    fits: (certificates) => certificates.length >= activeAuthorities().length,
+    async issue(publicKey) {
       const certificates = [];
       for (const { facts } of activeAuthorities()) {
         const authority = await readAuthority(ports, facts.authorityId);

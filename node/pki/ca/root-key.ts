@@ -57,13 +57,10 @@ export async function removeRootKey(
   if (!root) return refused('unknown');
   if (!(await holdsKeyOf(ports, root, file))) return refused('another-key');
   if (!root.state.keyIsAway) {
-    const { people, servers } = (await readIssuing(ports)).state;
-    for (const [purpose, issuer] of [
-      ['people', people],
-      ['servers', servers],
-    ] as const) {
-      const stepMeta = stepOf(meta, purpose);
-      if (issuer === ROOT_AUTHORITY_ID) await createIssuing(ports, settings, purpose, stepMeta);
+    const { state } = await readIssuing(ports);
+    for (const purpose of ['people', 'servers'] as const) {
+      if (state[purpose] === ROOT_AUTHORITY_ID)
+        await createIssuing(ports, settings, purpose, stepOf(meta, purpose));
     }
     await ensureCrls(ports, meta);
     await ensureCrl(ports, ROOT_AUTHORITY_ID, stepOf(meta, 'long'), true);

@@ -105,15 +105,10 @@ export async function installAuthority(
   return { kind: 'done', authorityId };
 }
 
-interface MatchedRequest {
-  readonly own: X509Certificate;
-  readonly waiting: AuthorityRequest;
-}
-
 function matchRequest(
   requests: readonly AuthorityRequest[],
   certificates: readonly X509Certificate[],
-): MatchedRequest | null {
+): { own: X509Certificate; waiting: AuthorityRequest } | null {
   for (const waiting of requests) {
     const own = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
     if (own) return { own, waiting };

@@ -54,8 +54,8 @@ function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys']
         ? { publicKey, fingerprint, trusted: true, gatewayOf: domain }
         : { publicKey, fingerprint, trusted: status === 'trusted' };
     });
-  const ours = ownOpenPgpKeys(models, domainKeysAddress(domain)).map(({ publicKey, fingerprint }) => {
+  const ownEntries = ownOpenPgpKeys(models, domainKeysAddress(domain)).map(({ publicKey, fingerprint }) => {
     return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
   });
-  return [...partnerEntries, ...ours];
+  return [...partnerEntries, ...ownEntries];
 }

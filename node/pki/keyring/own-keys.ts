@@ -84,7 +84,7 @@ export function ownOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpK
     .map(asOpenPgp);
 }
 
-const asOpenPgp = ({ facts }: OwnKey): OwnOpenPgpKey => ({
+export const asOpenPgp = ({ facts }: OwnKey): OwnOpenPgpKey => ({
   keyId: facts.keyId,
   publicKey: fromBase64Url(facts.publicKey),
   fingerprint: facts.fingerprint ?? '',

@@ -1,13 +1,13 @@
 /** The signing keys of a user or a mail domain: existing ones that are valid for long enough, otherwise new ones. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DomainSigns } from '#domain/policy/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { RENEW_BEFORE_MS } from '#node/pki/ca/key-status.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
+import { asOpenPgp, type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
 
 /** Signing keys, provisioned on demand. */
 export interface SigningKeys {
@@ -16,8 +16,6 @@ export interface SigningKeys {
   readonly postQuantum?: OwnCertificate | undefined;
   readonly openpgp: OwnOpenPgpKey | null;
 }
-
-const RENEW_BEFORE_MS = 30 * DAY_MS; // A month, so that recipients' cached copies are replaced before they expire.
 
 /** Provisions a user's signing keys. Resolves once they are in the log and the read models. */
 export type ProvisionKeys = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
@@ -116,9 +114,5 @@ function openPgpUntil(models: ReadModels, address: string, untilMs: number): Sig
   const current = models.people.person(address)?.openPgp;
   const key = current ? models.ownKeys.get(current.keyId) : null;
   if (key?.status !== 'active' || (current?.notAfter ?? Infinity) < untilMs) return null;
-  const publicKey = fromBase64Url(key.facts.publicKey);
-  return {
-    smime: null,
-    openpgp: { keyId: key.facts.keyId, publicKey, fingerprint: key.facts.fingerprint ?? '' },
-  };
+  return { smime: null, openpgp: asOpenPgp(key) };
 }

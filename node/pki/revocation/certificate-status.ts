@@ -25,8 +25,7 @@ import type { LocalCrls } from './local-crls.ts';
 import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
 
-// The sources of revocation status.
-
+/** The sources of revocation status. */
 export interface StatusPorts {
   readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
   readonly local: LocalCrls;
@@ -46,10 +45,8 @@ export interface StatusQuery {
 /** Verifying a large CRL costs 40 ms per candidate key, and outsiders can send certificates with any name. */
 const SIGNERS_MAX = 4;
 
-type Ports = Pick<StatusPorts, 'authorities' | 'lists' | 'local' | 'nowMs'>;
-
 /** Returns null unless the CRL was signed by an authorised signer. */
-function verifyCrl(ports: Ports, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
+function verifyCrl(ports: StatusPorts, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
   const byIssuer = verifiedCrl(crl, request.issuer);
   if (byIssuer) return byIssuer;
   const path = pathOfSigner(ports, request, crl);
@@ -58,14 +55,14 @@ function verifyCrl(ports: Ports, request: StatusQuery, url: string, crl: Crl): V
 }
 
 /** The CRL URLs for a delegated signer's path. Empty if the CA itself signed. */
-function signerCrlUrls(ports: Ports, request: StatusQuery, crl: Crl): readonly string[] {
+function signerCrlUrls(ports: StatusPorts, request: StatusQuery, crl: Crl): readonly string[] {
   if (verifiedCrl(crl, request.issuer)) return [];
   const path = pathOfSigner(ports, request, crl) ?? [];
   return path.slice(0, -1).flatMap(({ extensions }) => extensions.crlUrls);
 }
 
 function pathOfSigner(
-  { authorities, nowMs }: Ports,
+  { authorities, nowMs }: StatusPorts,
   { anchor, others }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
@@ -86,7 +83,7 @@ function pathOfSigner(
  * for its own signer.
  */
 function isSignerUnrevoked(
-  { authorities, lists, local, nowMs }: Ports,
+  { authorities, lists, local, nowMs }: StatusPorts,
   path: CertificatePath,
   url: string,
 ): boolean {
@@ -236,16 +233,15 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
       const anchor = certificates.at(-1);
       if (!anchor) return [];
       const extraCertificates = others.flatMap(parseOrSkip);
-      return Promise.all(
-        certificates.slice(0, -1).map((certificate, index) => {
-          const issuer = certificates[index + 1] ?? anchor;
-          return certificateStatus(
-            ports,
-            { certificate, issuer, anchor, others: extraCertificates },
-            timeoutMs,
-          );
-        }),
-      );
+      const statuses = certificates.slice(0, -1).map((certificate, index) => {
+        const issuer = certificates[index + 1] ?? anchor;
+        return certificateStatus(
+          ports,
+          { certificate, issuer, anchor, others: extraCertificates },
+          timeoutMs,
+        );
+      });
+      return Promise.all(statuses);
     },
   };
 }

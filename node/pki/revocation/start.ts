@@ -17,8 +17,7 @@ import { issuerCache } from './issuer-cache.ts';
 import { localCrls } from './local-crls.ts';
 import { followLog } from './log-index.ts';
 import { ocspClient } from './ocsp-client.ts';
-import { answerOcsp, type OcspReply, responderPorts } from './ocsp-responder.ts';
-import type { PathQuery } from './port.ts';
+import { answerOcsp } from './ocsp-responder.ts';
 import { responderIdentity } from './responder-identity.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -43,17 +42,12 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const statusPorts = { authorities, local, ...sources, nowMs };
   const port = validation(statusPorts, issuerCache(fetch, nowMs));
   const identity = shutdown.add(responderIdentity(layout.responder, authorities, log));
-  const responder = responderPorts(ledger, index, identity, statusPorts);
-  const response = (request: Uint8Array, client: 'inside' | 'stranger'): Promise<OcspReply> =>
-    answerOcsp(responder, request, client);
+  const responder = { ledger, index, identity, status: statusPorts };
 
   const onFault: IpcService['onFault'] = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
   const server = await ipcServer(layout.validateSocket, {
-    calls: {
-      statusOf: (request: PathQuery) => port.statusOf(request),
-      issuersOf: (request: { certificate: Uint8Array }) => port.issuersOf(request),
-    },
+    calls: { ...port },
     streams: {
       /** Emits one item immediately, and another whenever earlier results may be stale. */
       changes: async (_: null, push, signal) => {
@@ -68,14 +62,14 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     onFault,
   });
   const publicServer = await ipcServer(layout.ocspSocket, {
-    calls: { answer: ({ request }: { request: Uint8Array }) => response(request, 'stranger') },
+    calls: { answer: ({ request }: { request: Uint8Array }) => answerOcsp(responder, request, 'stranger') },
     onFault,
   });
   shutdown.add(() => Promise.all([server.close(), publicServer.close()]));
   const { ocsp } = settings.validate;
   if (ocsp) {
     const { ocspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
-    shutdown.add(await ocspListener(ocsp, (request) => response(request, 'inside'), log));
+    shutdown.add(await ocspListener(ocsp, (request) => answerOcsp(responder, request, 'inside'), log));
   }
   return shutdown;
 };

@@ -171,24 +171,11 @@ export function certificateValidator(
     return { ...verdict, statuses, ...(issuerProblem && { issuerProblem }) };
   }
 
-  async function validateTrusted({
-    leaf,
-    others,
-    usage,
-    atMs,
-    provenAtMs,
-  }: ValidationRequest): Promise<ValidationResult> {
-    const verdict = (
-      problem: SignatureProblem | null,
-      revokedLaterAtMs: number | null = null,
-    ): PathVerdict => ({
-      problem,
-      unchecked: false,
-      revokedLaterAtMs,
-      path: [leaf],
-    });
+  async function validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
+    const { leaf, others, usage, atMs, provenAtMs } = query;
+    const valid: PathVerdict = { problem: null, unchecked: false, revokedLaterAtMs: null, path: [leaf] };
     const problem = validNow(leaf, usage, atMs);
-    if (problem !== null) return verdict(problem);
+    if (problem !== null) return { ...valid, problem };
     const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
     const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
     // A directory supplies no chain, and no operator has reviewed the certificate.
@@ -196,13 +183,15 @@ export function certificateValidator(
       models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
     const issuer =
       issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await issuersOf(leaf)).find(isIssuer) : undefined);
-    if (!issuer) return verdict(null);
+    if (!issuer) return valid;
     const request = { path: dersOf([leaf, issuer]), others: dersOf(others) };
     const [status] = await statusless.statusOf([leaf, issuer], () =>
       validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
-    if (status?.kind !== 'revoked') return { ...verdict(null), statuses: status ? [status] : [] };
-    return isRevokedFor(status, provenAtMs) ? verdict('revoked') : verdict(null, status.atMs);
+    if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
+    return isRevokedFor(status, provenAtMs)
+      ? { ...valid, problem: 'revoked' }
+      : { ...valid, revokedLaterAtMs: status.atMs };
   }
 
   const toEncrypt = () => ({ usage: 'encrypt', atMs: nowMs(), provenAtMs: null }) as const;
@@ -244,16 +233,12 @@ export function certificateValidator(
         atMs,
         provenAtMs: isProven ? atMs : null,
       };
-      const {
-        problem,
-        unchecked,
-        revokedLaterAtMs: byIssuerAtMs,
-        issuerProblem,
-      } = await evaluate(request).catch(unknownIfUnavailable);
+      const result = await evaluate(request).catch(unknownIfUnavailable);
+      const { problem, unchecked, issuerProblem } = result;
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
       const recordedAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
-      const revokedLaterAtMs = byIssuerAtMs ?? recordedAtMs ?? null;
+      const revokedLaterAtMs = result.revokedLaterAtMs ?? recordedAtMs ?? null;
       const identity = {
         name: nameText(leaf.subject),
         addresses: addressesOf(leaf),
@@ -265,11 +250,9 @@ export function certificateValidator(
       };
       const domainsWith = (requested: SignatureProblem | null): Promise<string[]> =>
         gatewayDomains(models, leaf, async (voucher) => {
-          const pending = Array.isArray(voucher) ? { ...request, below: voucher } : request;
-          return (
-            (await evaluate(pending, voucher === 'operator').catch(unknownIfUnavailable)).problem ===
-            requested
-          );
+          const query = Array.isArray(voucher) ? { ...request, below: voucher } : request;
+          const verdict = await evaluate(query, voucher === 'operator').catch(unknownIfUnavailable);
+          return verdict.problem === requested;
         });
       const gatewayOf = await domainsWith(null);
       const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWith('revocation-unknown');

@@ -10,6 +10,14 @@ import type { CertificateStatus } from '#node/pki/revocation/port.ts';
 
 const PATHS_MAX = 4; // For a mesh of cross-certificates. Each path may cost a full timeout.
 
+/** Any other problem is reported as `not-trusted`. */
+const PROBLEMS: Readonly<Partial<Record<PathProblem, SignatureProblem>>> = {
+  expired: 'expired',
+  'not-yet-valid': 'expired',
+  'wrong-usage': 'wrong-usage',
+  'weak-algorithm': 'weak-algorithm',
+};
+
 export interface PathVerdict {
   readonly problem: SignatureProblem | null;
   /** Revocation could not be checked, because no CRL or responder is named or known. */
@@ -38,7 +46,7 @@ export async function pathVerdict(
   let best: PathVerdict | null = null;
   for (let checked = 0; checked < PATHS_MAX; ) {
     const next = paths.next();
-    if (next.done) return best ?? noPath(problemOf(next.value.problem));
+    if (next.done) return best ?? noPath(PROBLEMS[next.value.problem] ?? 'not-trusted');
     const path = next.value;
     // Another certificate for a compromised key does not help.
     if (path.some(({ publicKeySha256 }) => compromisedKeys.has(publicKeySha256))) continue;
@@ -76,17 +84,3 @@ function summarise(
 }
 
 const rankOf = ({ problem }: PathVerdict): number => (problem === null ? 0 : problem === 'revoked' ? 2 : 1);
-
-function problemOf(problem: PathProblem): SignatureProblem {
-  switch (problem) {
-    case 'expired':
-    case 'not-yet-valid':
-      return 'expired';
-    case 'wrong-usage':
-      return 'wrong-usage';
-    case 'weak-algorithm':
-      return 'weak-algorithm';
-    default:
-      return 'not-trusted';
-  }
-}

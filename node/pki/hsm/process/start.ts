@@ -17,9 +17,9 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
+import { CONSOLE_REQUESTS, REQUESTS } from '../requests.ts';
 import { checkToken } from './check-token.ts';
 import { refusedPins } from './pin.ts';
-import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 import { sessionPool } from './session-pool.ts';
 import { hsmToken } from './token.ts';
 

@@ -38,15 +38,17 @@ function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
         },
       ];
     case 'ec':
-      return [ecRecipe(pkcs11.CKM_EC_KEY_PAIR_GEN, CURVES[algorithm.curve].parameters, true)];
+      return [ecTemplate(pkcs11.CKM_EC_KEY_PAIR_GEN, CURVES[algorithm.curve].parameters, true)];
     case 'ed25519':
-      return ED25519_PARAMETERS.map((parameters) => ecRecipe(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, false));
+      return ED25519_PARAMETERS.map((parameters) =>
+        ecTemplate(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, false),
+      );
     default:
       throw new HsmError('not-supported', `${algorithm.type} keys cannot be generated in a token`);
   }
 }
 
-const ecRecipe = (mechanism: number, parameters: Buffer, derives: boolean): KeyTemplate => ({
+const ecTemplate = (mechanism: number, parameters: Buffer, derives: boolean): KeyTemplate => ({
   mechanism,
   publicHalf: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
   privateHalf: [
@@ -60,7 +62,7 @@ export function generate(
   { id: name, algorithm }: { id: string; algorithm: KeyAlgorithm },
 ): HsmKey {
   const id = Buffer.from(name);
-  const recipes = templatesFor(algorithm);
+  const templates = templatesFor(algorithm);
   const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
   const existing = findCompletePair(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
   // With two private keys under one id, either might be used to sign.
@@ -69,7 +71,7 @@ export function generate(
       'wrong-key-type',
       `the token already has a private key ${name} without a matching public key`,
     );
-  const publicHalf = existing ?? firstThatWorks(recipes, (recipe) => makePair(session, id, recipe));
+  const publicHalf = existing ?? firstThatWorks(templates, (template) => makePair(session, id, template));
   const { label: token, serial } = session.token;
   return { publicKey: publicKeyOf(session, publicHalf), uri: keyUri({ token, serial, id }) };
 }
@@ -110,15 +112,15 @@ function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Hand
   throw new Error('no template for generating the key');
 }
 
-function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: KeyTemplate): Handle {
+function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTemplate): Handle {
   const created = p11.C_GenerateKeyPair(
     handle,
-    { mechanism: recipe.mechanism },
+    { mechanism: template.mechanism },
     [
       ...half(pkcs11.CKO_PUBLIC_KEY, id),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_VERIFY, value: true },
-      ...recipe.publicHalf,
+      ...template.publicHalf,
     ],
     [
       ...half(pkcs11.CKO_PRIVATE_KEY, id),
@@ -126,7 +128,7 @@ function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: KeyTemplate
       { type: pkcs11.CKA_PRIVATE, value: true },
       { type: pkcs11.CKA_SENSITIVE, value: true },
       { type: pkcs11.CKA_EXTRACTABLE, value: false },
-      ...recipe.privateHalf,
+      ...template.privateHalf,
     ],
   );
   return created.publicKey;
@@ -157,9 +159,9 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
   const template = [CLASS_OF_PRIVATE, ...templateOf(uri)];
   const found = findObjects(session, template);
   // Another program may have given its key the same id.
-  const ours =
+  const labelled =
     found.length > 1 ? findObjects(session, [...template, { type: pkcs11.CKA_LABEL, value: LABEL }]) : [];
-  const handle = ours[0] ?? found[0];
+  const handle = labelled[0] ?? found[0];
   if (!handle) throw new HsmError('no-such-key', 'the token has no such private key');
   const [type] = attributesOf(session, handle, [pkcs11.CKA_KEY_TYPE]);
   const kind = type!.readUInt32LE(0) === pkcs11.CKK_RSA ? 'rsa' : 'curve';
@@ -173,13 +175,9 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
 
 export function remove(session: TokenSession, { uri }: { uri: string }): void {
   const { p11, handle } = session;
-  const template = templateOf(uri);
-  const ours = { type: pkcs11.CKA_LABEL, value: LABEL }; // Never remove keys that others created.
+  // Never remove keys that others created.
+  const template = [...templateOf(uri), { type: pkcs11.CKA_LABEL, value: LABEL }];
   for (const keyClass of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
-    for (const object of findObjects(session, [
-      { type: pkcs11.CKA_CLASS, value: keyClass },
-      ...template,
-      ours,
-    ]))
+    for (const object of findObjects(session, [{ type: pkcs11.CKA_CLASS, value: keyClass }, ...template]))
       p11.C_DestroyObject(handle, object);
 }

@@ -42,20 +42,6 @@ export type ThreadResult =
   /** The module's own error, `CKR_…`. */
   | { readonly kind: 'failed'; readonly message: string };
 
-/** Errors that invalidate the session or its cached handles. */
-const SESSION_LOST_ERRORS: readonly number[] = [
-  pkcs11.CKR_SESSION_HANDLE_INVALID,
-  pkcs11.CKR_SESSION_CLOSED,
-  pkcs11.CKR_OBJECT_HANDLE_INVALID,
-  pkcs11.CKR_KEY_HANDLE_INVALID,
-  pkcs11.CKR_DEVICE_REMOVED,
-  pkcs11.CKR_DEVICE_ERROR,
-  pkcs11.CKR_TOKEN_NOT_PRESENT,
-  pkcs11.CKR_TOKEN_NOT_RECOGNIZED,
-  pkcs11.CKR_SLOT_ID_INVALID,
-  pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED,
-  pkcs11.CKR_OPERATION_ACTIVE, // An earlier failure left an operation open.
-];
 /** Errors from opening a session on an absent token. */
 const TOKEN_ABSENT_ERRORS: readonly number[] = [
   pkcs11.CKR_DEVICE_REMOVED,
@@ -63,6 +49,16 @@ const TOKEN_ABSENT_ERRORS: readonly number[] = [
   pkcs11.CKR_TOKEN_NOT_PRESENT,
   pkcs11.CKR_TOKEN_NOT_RECOGNIZED,
   pkcs11.CKR_SLOT_ID_INVALID,
+];
+/** Errors that invalidate the session or its cached handles. */
+const SESSION_LOST_ERRORS: readonly number[] = [
+  pkcs11.CKR_SESSION_HANDLE_INVALID,
+  pkcs11.CKR_SESSION_CLOSED,
+  pkcs11.CKR_OBJECT_HANDLE_INVALID,
+  pkcs11.CKR_KEY_HANDLE_INVALID,
+  ...TOKEN_ABSENT_ERRORS,
+  pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED,
+  pkcs11.CKR_OPERATION_ACTIVE, // An earlier failure left an operation open.
 ];
 const NOT_SUPPORTED: readonly number[] = [
   pkcs11.CKR_MECHANISM_INVALID,
@@ -153,6 +149,8 @@ function perform({ operation, request }: ThreadJob): ThreadResult {
   return { kind: 'done', value };
 }
 
+const refused = (code: HsmErrorCode, message: string): ThreadResult => ({ kind: 'refused', code, message });
+
 function runJob(job: ThreadJob): ThreadResult {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -161,7 +159,7 @@ function runJob(job: ThreadJob): ThreadResult {
       const rv = rvOf(error);
       if (error instanceof NotLoggedIn) return { kind: 'log-in', threadId };
       if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
-      if (error instanceof HsmError) return { kind: 'refused', code: error.code, message: error.message };
+      if (error instanceof HsmError) return refused(error.code, error.message);
       if (rv === null) return { kind: 'failed', message: (error as Error).message };
       const message = (error as Error).message;
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
@@ -171,17 +169,9 @@ function runJob(job: ThreadJob): ThreadResult {
           message: `all sessions of the token are in use by other programs (${message})`,
         };
       if (NOT_SUPPORTED.includes(rv))
-        return {
-          kind: 'refused',
-          code: 'not-supported',
-          message: `the module does not support this operation: ${message}`,
-        };
+        return refused('not-supported', `the module does not support this operation: ${message}`);
       if (WRONG_KEY.includes(rv))
-        return {
-          kind: 'refused',
-          code: 'wrong-key-type',
-          message: `the key does not permit this operation: ${message}`,
-        };
+        return refused('wrong-key-type', `the key does not permit this operation: ${message}`);
       // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isSurelyPublic();
       dropSession();

@@ -5,7 +5,7 @@
  * the token drops them (session-thread.ts).
  */
 import pkcs11, { type Handle, type PKCS11, type Template } from 'pkcs11js';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmStatus } from '#node/pki/hsm/port.ts';
 import {
   CKS_RO_PUBLIC_SESSION,
   CKS_RO_USER_FUNCTIONS,
@@ -19,12 +19,7 @@ export interface TokenChoice {
   readonly token: string;
 }
 
-export interface TokenFacts {
-  readonly label: string;
-  readonly serial: string;
-  readonly manufacturer: string;
-  readonly model: string;
-  readonly firmware: string;
+export interface TokenFacts extends NonNullable<HsmStatus['token']> {
   /** CKF_… */
   readonly flags: number;
 }

@@ -79,12 +79,10 @@ function asOfficer<T>(choice: TokenChoice, soPin: string, action: (session: Toke
   } catch (error) {
     if (error instanceof TokenAbsent || error instanceof ModuleLoadError)
       throw new HsmError('unavailable', error.message);
-    if (rvOf(error) === null) throw error;
-    const message = (error as Error).message;
-    const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
-      rvOf(error)!,
-    );
+    const rv = rvOf(error);
+    if (rv === null) throw error;
+    const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(rv);
     const what = isPin ? 'the security officer PIN' : 'the operation';
-    throw new HsmError('unavailable', `the token rejected ${what}: ${message}`);
+    throw new HsmError('unavailable', `the token rejected ${what}: ${(error as Error).message}`);
   }
 }

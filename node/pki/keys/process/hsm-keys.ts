@@ -16,6 +16,7 @@ import { type ForwardRequest, operationTimeoutMs } from '#node/pki/keys/forwardi
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HandleProof, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
@@ -32,21 +33,16 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
     async ask(gateways, operation) {
       if (!existsSync(layout.clusterFile))
         throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
-      const { promise: timeout, reject } = Promise.withResolvers<never>();
-      const message = 'no other gateway completed the HSM operation in time';
-      const timer = setTimeout(
-        () => reject(new KeysError('unavailable', message)),
-        operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS,
-      );
-      const pending = { gateways, operation } satisfies ForwardRequest;
+      const request = { gateways, operation } satisfies ForwardRequest;
+      const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
       try {
-        return await Promise.race([ipc.call<HsmResult>('residentKey', pending), timeout]);
+        const result = await within(timeoutMs, ipc.call<HsmResult>('residentKey', request));
+        if (result === null) throw new Error('no other gateway completed the HSM operation in time');
+        return result;
       } catch (error) {
         const { code, message } = error as Error & { readonly code?: string };
         if (code === 'malformed' || code === 'wrong-key-type') throw error;
         throw new KeysError('unavailable', message);
-      } finally {
-        clearTimeout(timer);
       }
     },
     close: () => ipc.close(),
@@ -147,23 +143,17 @@ export class HsmKeys {
    */
   forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForwardedOperationsPort {
     return {
-      operateFor: async ({ gateway, operation }) => {
-        const counted = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
-        this.#served.set(gateway, counted);
-        counted.operations += 1;
-        try {
-          return await this.#operateFor(operation, residenceOf);
-        } catch (error) {
-          counted.failed += 1;
-          throw error;
-        }
+      operateFor: ({ gateway, operation }) => {
+        const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
+        this.#served.set(gateway, counts);
+        return counted(counts, () => this.#operateFor(operation, residenceOf));
       },
     };
   }
 
   usage(): ResidentUse {
-    const pending = [...this.#served].map(([gateway, counts]) => ({ gateway, ...counts }));
-    return { forwarded: { ...this.#forwarded }, asked: pending };
+    const served = [...this.#served].map(([gateway, counts]) => ({ gateway, ...counts }));
+    return { forwarded: { ...this.#forwarded }, asked: served };
   }
 
   async #operateFor(
@@ -183,14 +173,18 @@ export class HsmKeys {
     return { keyId, publicKey, gateway: this.#deps.node, uri };
   }
 
-  async #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
-    this.#forwarded.operations += 1;
-    try {
-      return await this.#deps.ask(gateways, operation);
-    } catch (error) {
-      this.#forwarded.failed += 1;
-      throw error;
-    }
+  #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
+    return counted(this.#forwarded, () => this.#deps.ask(gateways, operation));
+  }
+}
+
+async function counted<T>(counts: { operations: number; failed: number }, run: () => Promise<T>): Promise<T> {
+  counts.operations += 1;
+  try {
+    return await run();
+  } catch (error) {
+    counts.failed += 1;
+    throw error;
   }
 }
 

@@ -41,11 +41,6 @@ const recordedResidence = z.object({ resident: z.record(z.string(), z.string()).
 const recordedGateway = z.object({ gateway: z.string() });
 const recordedHandle = recordedGateway.extend({ uri: z.string() });
 
-interface Sealed {
-  readonly secret: SealedSecret;
-  readonly place: SecretPlace;
-}
-
 export class KeyCache {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
@@ -168,12 +163,6 @@ export class KeyCache {
     if (residence) return hsmKeyRef(keyId, await this.publicKeyOf(keyId), residence);
     const unrecorded = this.#unrecorded.get(keyId);
     if (unrecorded) return unrecorded;
-    const { secret, place } = await this.#sealedInLog(keyId);
-    const opened = await this.#vaultKeys.open(secret, place);
-    return openForm(opened.form, opened.secret);
-  }
-
-  async #sealedInLog(keyId: string): Promise<Sealed> {
     const stream = keyStream(keyId);
     const [first] = await this.#ledger.readStream(stream);
     if (!first) throw new KeysError('no-such-key', `no key ${keyId}`);
@@ -181,10 +170,9 @@ export class KeyCache {
     if (!payload.success || payload.data.keyId !== keyId || first.version !== SECRET_VERSION) {
       throw new KeysError('malformed', `the first event of ${stream} carries no secret of this key`);
     }
-    return {
-      secret: secretOfRecord(payload.data.secret),
-      place: { stream, version: first.version, kind: first.kind },
-    };
+    const place = { stream, version: first.version, kind: first.kind };
+    const opened = await this.#vaultKeys.open(secretOfRecord(payload.data.secret), place);
+    return openForm(opened.form, opened.secret);
   }
 }
 

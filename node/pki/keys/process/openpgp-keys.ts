@@ -112,7 +112,7 @@ export async function makeOpenPgpKey(request: {
 /** Rejects with `wrong-password` unless the passphrase decrypts every secret packet. */
 export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string): Promise<NewOpenPgpKey> {
   if (secretKey.length > SECRET_KEY_BYTES_MAX) throw new KeysError('malformed', 'the key is too large');
-  const key = await readImported(isArmoured(secretKey) ? unarmoured(secretKey) : secretKey);
+  const key = await readImported(secretKey);
   for (const packet of lockedPackets(key)) {
     try {
       await packet.decrypt(passphrase).catch((error: Error) => {
@@ -139,7 +139,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
 
 async function readImported(secretKey: Uint8Array): Promise<PrivateKey> {
   try {
-    return await readOpenPgpSecret(withoutPadding(secretKey));
+    return await readOpenPgpSecret(withoutPadding(isArmoured(secretKey) ? unarmoured(secretKey) : secretKey));
   } catch (error) {
     if (!(error instanceof OpenPgpError)) throw error;
     throw new KeysError('malformed', error.message);
@@ -148,13 +148,8 @@ async function readImported(secretKey: Uint8Array): Promise<PrivateKey> {
 
 /** The first private key of an armoured file. */
 function unarmoured(text: Uint8Array): Uint8Array {
-  try {
-    const block = readArmour(text).find(({ type }) => type === 'PRIVATE KEY BLOCK');
-    if (block) return block.binary;
-  } catch (error) {
-    if (!(error instanceof OpenPgpError)) throw error;
-    throw new KeysError('malformed', error.message);
-  }
+  const block = readArmour(text).find(({ type }) => type === 'PRIVATE KEY BLOCK');
+  if (block) return block.binary;
   throw new KeysError('malformed', 'no armoured private key found');
 }
 

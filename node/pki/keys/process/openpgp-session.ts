@@ -6,7 +6,7 @@
  * if it decrypts.
  */
 import { constants, privateDecrypt, randomBytes } from 'node:crypto';
-import { setImmediate as letOthersGo } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import {
   type AnyPacket,
   config,
@@ -38,21 +38,16 @@ interface Pkesk {
 }
 
 export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> {
-  // The declarations say Map, the library takes an object.
-  const allowed = {
-    [PublicKeyEncryptedSessionKeyPacket.tag]: PublicKeyEncryptedSessionKeyPacket,
-  } as unknown as Map<enums.packet, object>;
-  const list: AnyPacket[] = await packetsIn(pkesk, allowed);
   let rejected: OpenPgpSessionKey | null = null;
   let trials = 0;
-  for (const found of list) {
+  for (const found of await packetsIn(pkesk)) {
     if (!(found instanceof PublicKeyEncryptedSessionKeyPacket)) continue;
     const packet = found as unknown as Pkesk;
     const anonymous = packet.publicKeyID.isWildcard();
     for (const secret of anonymous ? packetsToTry(key, packet) : packetsNamed(key, packet)) {
       trials += 1;
       if (trials > TRIALS_MAX) return rejected;
-      if (trials > 1) await letOthersGo();
+      if (trials > 1) await setImmediate();
       const opened = await openPkesk(packet, secret);
       if (opened) return opened;
       if (!anonymous) rejected = randomSessionKey(packet.version);
@@ -72,7 +67,11 @@ function packetsToTry(key: PrivateKey, packet: Pkesk): SecretPacket[] {
 }
 
 /** An unreadable packet is assumed to be for someone else. */
-async function packetsIn(pkesk: Uint8Array, allowed: Map<enums.packet, object>): Promise<AnyPacket[]> {
+async function packetsIn(pkesk: Uint8Array): Promise<AnyPacket[]> {
+  // The declarations say Map, the library takes an object.
+  const allowed = {
+    [PublicKeyEncryptedSessionKeyPacket.tag]: PublicKeyEncryptedSessionKeyPacket,
+  } as unknown as Map<enums.packet, object>;
   try {
     return await PacketList.fromBinary(Uint8Array.from(pkesk), allowed, {
       ...config,

@@ -28,6 +28,7 @@ const CURVES = [
   'brainpoolP384r1',
   'brainpoolP512r1',
 ];
+const MISMATCH = 'the private and public parts of the key do not match';
 
 const makePair = promisify(generateKeyPair) as unknown as (
   type: string,
@@ -122,20 +123,16 @@ function unusableReason(key: KeyObject): string | null {
 
 function checkKemRoundTrip(key: KeyObject): string | null {
   const { sharedKey, ciphertext } = encapsulate(createPublicKey(key));
-  return decapsulate(key, ciphertext).equals(sharedKey)
-    ? null
-    : 'the private and public parts of the key do not match';
+  return decapsulate(key, ciphertext).equals(sharedKey) ? null : MISMATCH;
 }
 
 /** A faulty key must be detected before a bad signature leaks its secret (RSA with CRT). */
 function checkSignRoundTrip(key: KeyObject, hash: string | null): string | null {
   const probe = Buffer.from('sealgate import check');
   try {
-    return verify(hash, probe, createPublicKey(key), sign(hash, probe, key))
-      ? null
-      : 'the private and public parts of the key do not match';
+    return verify(hash, probe, createPublicKey(key), sign(hash, probe, key)) ? null : MISMATCH;
   } catch {
-    return 'the private and public parts of the key do not match';
+    return MISMATCH;
   }
 }
 

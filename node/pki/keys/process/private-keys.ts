@@ -17,7 +17,7 @@ import {
   sessionKeyOf,
   signatureValue,
 } from './lazy-openpgp.ts';
-import type { NodeAuthorities } from './node-authorities.ts';
+import { nodeAuthorities } from './node-authorities.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { openPackets } from './openpgp-packet.ts';
@@ -32,21 +32,13 @@ import {
   softwareKey,
 } from './private-operations.ts';
 import type { KeyReplacer } from './replace-cluster-key.ts';
-import type { SealedTokens } from './sealed-tokens.ts';
+import { sealedTokens } from './sealed-tokens.ts';
+import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
 interface Destination {
   readonly subject: string;
   readonly place: SecretPlace;
-}
-
-/** The gateway's cluster-related keys and services. */
-export interface Membership {
-  readonly clusterKey: ClusterKey;
-  readonly replacing: KeyReplacer;
-  readonly authorities: NodeAuthorities;
-  readonly vault: VaultPort;
-  readonly nodeKey: KeyObject;
 }
 
 export interface KeysDeps {
@@ -55,18 +47,21 @@ export interface KeysDeps {
   readonly cluster: ClusterSecrets;
   /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
-  /** Publishes the newest public keys for the processes that seal messages. */
-  publishSealingKeys(): void;
+  /** Loads a new series of the cluster secrets and publishes its public keys. */
+  takeSecrets(series: number): Promise<void>;
   masterKeyProblem(): string;
-  readonly membership: Membership;
+  readonly nodeKey: KeyObject;
+  readonly vault: VaultPort;
+  readonly vaultKeys: VaultKeys;
+  readonly clusterKey: ClusterKey;
+  readonly replacing: KeyReplacer;
   readonly passwords: PdfPasswords;
-  readonly tokens: SealedTokens;
   readonly webmail: WebmailKeys;
 }
 
 export function privateKeys(deps: KeysDeps): KeysPort {
-  const { keys, resident, cluster, statusKey, membership, passwords, tokens, webmail } = deps;
-  const { clusterKey, replacing, authorities, vault } = membership;
+  const { keys, resident, cluster, statusKey, vault, vaultKeys, clusterKey, replacing, passwords, webmail } =
+    deps;
 
   async function sealKey(
     created: { pkcs8: Buffer; publicKey: Uint8Array },
@@ -124,7 +119,21 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     },
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
       lockedOpenPgpKey(openPgpOf(await keys.get(keyId)), publicKey, passphrase),
-    ...authorityKeys(keys, vault),
+    async lendKey({ keyId, p12, password, forMs }) {
+      const requested = await keys.publicKeyOf(keyId);
+      for (let index = 0, count = 1; index < count; index++) {
+        const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
+        count = keyCount;
+        const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+        pkcs8.fill(0);
+        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, forMs);
+      }
+      throw new KeysError('malformed', 'the file contains a different key');
+    },
+    async eraseAuthorityKeys({ authorityId, keyId }) {
+      await vault.delete(`data-key/authority/${authorityId}`);
+      keys.forget(keyId);
+    },
     async eraseDataKey({ subject, keyIds }) {
       await vault.delete(`data-key/${subject}`);
       for (const keyId of keyIds) keys.forget(keyId);
@@ -159,19 +168,14 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
     sealedKeySecret: ({ box }) => cluster.spool.secretOf(box),
     mac: async ({ data }) => (statusKey ? macWithKey(statusKey, data) : cluster.statusMac(data)),
-    nodeKey: async () => rawPublicKey(membership.nodeKey),
+    nodeKey: async () => rawPublicKey(deps.nodeKey),
     async giveClusterKey(holder) {
       await clusterKey.refresh();
       await clusterKey.give([holder], clusterKey.keys);
     },
-    nodeAuthorityKey: ({ authority, series }) => authorities.publicKey(authority, series),
-    signAsNodeAuthority: ({ authority, series, scheme, tbs }) =>
-      authorities.sign(authority, series, scheme, tbs),
+    ...nodeAuthorities(vaultKeys),
     replaceClusterKey: async (request) => ({ wrapped: await replacing.run({ ...request, moveTo: null }) }),
-    async refreshSecrets({ series }) {
-      await cluster.refresh(series);
-      deps.publishSealingKeys();
-    },
+    refreshSecrets: ({ series }) => deps.takeSecrets(series),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     replacementProgress: async () => replacing.progress,
     makePdfPassword: ({ form, bits, subject, place }) => passwords.make(form, bits, subject, place),
@@ -179,13 +183,10 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
     pdfMailboxName: ({ stream, version }) => pdfMailboxName(webmail, stream, version),
     showPdfPassword: ({ stream, showing }) => passwords.show(stream, showing),
-    openWebmailAccount: ({ address, form, bits, place }) => webmail.open(address, form, bits, place),
-    resetWebmailPassword: ({ stream, opened, form, bits, place }) =>
-      webmail.reset(stream, opened, form, bits, place),
+    openWebmailAccount: (request) => webmail.open(request),
+    resetWebmailPassword: (request) => webmail.reset(request),
     showWebmailPassword: ({ stream, version }) => webmail.show(stream, version),
-    sealToken: ({ purpose, data }) => tokens.seal(purpose, data),
-    openToken: ({ purpose, token }) => tokens.open(purpose, token),
-    signOrder: ({ data }) => tokens.signOrder(data),
+    ...sealedTokens(vaultKeys),
   };
 }
 
@@ -193,28 +194,4 @@ function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key
   const opened = softwareKey(key);
   if (opened.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
   return opened.key;
-}
-
-/** Operations on an offline CA's private key: erasing it permanently, and lending it back to memory for an hour. */
-function authorityKeys(
-  keys: KeyCache,
-  vault: Pick<VaultPort, 'delete'>,
-): Pick<KeysPort, 'lendKey' | 'eraseAuthorityKeys'> {
-  return {
-    async lendKey({ keyId, p12, password, forMs }) {
-      const requested = await keys.publicKeyOf(keyId);
-      for (let index = 0, count = 1; index < count; index++) {
-        const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
-        count = keyCount;
-        const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-        pkcs8.fill(0);
-        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, forMs);
-      }
-      throw new KeysError('malformed', 'the file contains a different key');
-    },
-    async eraseAuthorityKeys({ authorityId, keyId }) {
-      await vault.delete(`data-key/authority/${authorityId}`);
-      keys.forget(keyId);
-    },
-  };
 }

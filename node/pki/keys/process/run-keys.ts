@@ -12,13 +12,11 @@ import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
 import { forwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
 import { KeyCache } from './key-cache.ts';
 import { MasterKeyJob, OwnToken } from './master-key-job.ts';
-import { NodeAuthorities } from './node-authorities.ts';
 import { loadNodeKey } from './node-key.ts';
 import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
 import { privateKeys } from './private-keys.ts';
 import { KeyReplacer } from './replace-cluster-key.ts';
 import { DECISION_REQUESTS, GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS } from './requests.ts';
-import { SealedTokens } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
 import { TokenKeys } from './token-keys.ts';
 import { VaultKeys } from './vault-keys.ts';
@@ -69,13 +67,17 @@ export async function runKeys(
     if (clusterKey.storeKind !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
-  const replacing = new KeyReplacer({ vault, clusterKey, cluster });
+  const replacing = new KeyReplacer(vault, clusterKey, cluster);
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
   const gateways = forwardingClient(layout);
   const resident = new HsmKeys({ node, hsm, ask: gateways.ask });
+  const takeSecrets = async (series: number): Promise<void> => {
+    await cluster.refresh(series);
+    cluster.publish(layout);
+  };
   const masterKeyJob =
     token &&
     ownToken &&
@@ -83,21 +85,21 @@ export async function runKeys(
       ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing, log },
       ledger: { ...ledger, append: token.append },
       leads: (job) => token.leads(job),
-      async takeSecrets(series) {
-        await cluster.refresh(series);
-        cluster.publish(layout);
-      },
+      takeSecrets,
     });
   const keys = privateKeys({
     keys: keyCache,
     resident,
     cluster,
     statusKey,
-    publishSealingKeys: () => cluster.publish(layout),
+    takeSecrets,
     masterKeyProblem: () => masterKeyJob?.problem ?? '',
-    membership: { clusterKey, replacing, authorities: new NodeAuthorities(vaultKeys), vault, nodeKey },
+    nodeKey,
+    vault,
+    vaultKeys,
+    clusterKey,
+    replacing,
     passwords,
-    tokens: new SealedTokens(vaultKeys),
     webmail,
   });
   const forProtect: PdfKeysPort = {

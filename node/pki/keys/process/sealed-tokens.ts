@@ -8,14 +8,13 @@
 import {
   createCipheriv,
   createDecipheriv,
-  createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
   randomBytes,
   sign,
 } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { TokenPurpose } from '#node/pki/keys/port.ts';
+import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const VERSION = 1;
@@ -23,52 +22,44 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-export class SealedTokens {
-  readonly #vaultKeys: VaultKeys;
-
-  constructor(vaultKeys: VaultKeys) {
-    this.#vaultKeys = vaultKeys;
-  }
-
-  async seal(purpose: TokenPurpose, data: Uint8Array): Promise<string> {
-    const key = await this.#key(purpose);
-    const nonce = randomBytes(NONCE_BYTES);
-    const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(purpose));
-    const sealed = [Buffer.from([VERSION]), nonce, cipher.update(data), cipher.final(), cipher.getAuthTag()];
-    key.fill(0);
-    return Buffer.concat(sealed).toString('base64url');
-  }
-
-  /** Rejects with `malformed` unless this cluster sealed the token for this purpose. */
-  async open(purpose: TokenPurpose, token: string): Promise<Uint8Array> {
-    const sealed = Buffer.from(token, 'base64url');
-    const tagAt = sealed.length - TAG_BYTES;
-    if (sealed[0] !== VERSION || tagAt < 1 + NONCE_BYTES) throw new KeysError('malformed', 'not a token');
-    const key = await this.#key(purpose);
-    try {
-      const nonce = sealed.subarray(1, 1 + NONCE_BYTES);
-      const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
-      decipher.setAAD(Buffer.from(purpose)).setAuthTag(sealed.subarray(tagAt));
-      return Buffer.concat([decipher.update(sealed.subarray(1 + NONCE_BYTES, tagAt)), decipher.final()]);
-    } catch {
-      throw new KeysError('malformed', 'not a token of this cluster');
-    } finally {
+export function sealedTokens(vaultKeys: VaultKeys): Pick<KeysPort, 'sealToken' | 'openToken' | 'signOrder'> {
+  const keyFor = (purpose: TokenPurpose): Promise<Buffer> =>
+    vaultKeys.secret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
+  return {
+    async sealToken({ purpose, data }) {
+      const key = await keyFor(purpose);
+      const nonce = randomBytes(NONCE_BYTES);
+      const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(purpose));
+      const sealed = [
+        Buffer.from([VERSION]),
+        nonce,
+        cipher.update(data),
+        cipher.final(),
+        cipher.getAuthTag(),
+      ];
       key.fill(0);
-    }
-  }
-
-  /** Signs `data` with the Ed25519 key for messenger orders. The returned public key is raw. */
-  async signOrder(data: Uint8Array): Promise<{ signature: Uint8Array; publicKey: Uint8Array }> {
-    const pkcs8 = await this.#vaultKeys.secret('order-key', () =>
-      generateKeyPairSync('ed25519').privateKey.export({ format: 'der', type: 'pkcs8' }),
-    );
-    const privateKey = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-    pkcs8.fill(0);
-    const { x = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
-    return { signature: sign(null, data, privateKey), publicKey: Buffer.from(x, 'base64url') };
-  }
-
-  #key(purpose: TokenPurpose): Promise<Buffer> {
-    return this.#vaultKeys.secret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
-  }
+      return Buffer.concat(sealed).toString('base64url');
+    },
+    async openToken({ purpose, token }) {
+      const sealed = Buffer.from(token, 'base64url');
+      const tagAt = sealed.length - TAG_BYTES;
+      if (sealed[0] !== VERSION || tagAt < 1 + NONCE_BYTES) throw new KeysError('malformed', 'not a token');
+      const key = await keyFor(purpose);
+      try {
+        const nonce = sealed.subarray(1, 1 + NONCE_BYTES);
+        const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
+        decipher.setAAD(Buffer.from(purpose)).setAuthTag(sealed.subarray(tagAt));
+        return Buffer.concat([decipher.update(sealed.subarray(1 + NONCE_BYTES, tagAt)), decipher.final()]);
+      } catch {
+        throw new KeysError('malformed', 'not a token of this cluster');
+      } finally {
+        key.fill(0);
+      }
+    },
+    async signOrder({ data }) {
+      const privateKey = await vaultKeys.privateKey('order-key', () => generateKeyPairSync('ed25519'));
+      const { x = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
+      return { signature: sign(null, data, privateKey), publicKey: Buffer.from(x, 'base64url') };
+    },
+  };
 }

@@ -7,7 +7,7 @@
  * erases the subject, since data keys are never cached here.
  */
 
-import { randomBytes } from 'node:crypto';
+import { createPrivateKey, type KeyObject, type KeyPairKeyObjectResult, randomBytes } from 'node:crypto';
 import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
@@ -28,27 +28,21 @@ export class VaultKeys {
     this.#clusterKey = clusterKey;
   }
 
-  /** A subject's data key, created with its first secret. The caller zeroes it after use. */
-  dataKeyFor(subject: string): Promise<Buffer> {
-    return this.secret(`data-key/${subject}`, () => randomBytes(KEY_BYTES));
-  }
-
   /** A subject's existing data key. Rejects with `no-such-key` if the subject was erased. */
   async existingDataKey(subject: string): Promise<Buffer> {
-    const name = `data-key/${subject}`;
-    const wrapped = await this.#vault.get(name);
-    if (!wrapped) throw new KeysError('no-such-key', 'the subject of this key was erased');
-    return this.#clusterKey.unwrap(name, wrapped);
+    const dataKey = await this.existing(`data-key/${subject}`);
+    if (!dataKey) throw new KeysError('no-such-key', 'the subject of this key was erased');
+    return dataKey;
   }
 
-  /** Seals a secret under the data key of its subject, for the event at `place`. */
+  /** Seals a secret for the event at `place` under its subject's data key, which is created on first use. */
   async seal(
     subject: string,
     place: SecretPlace,
     form: SecretForm,
     secret: Uint8Array,
   ): Promise<SealedSecret> {
-    const dataKey = await this.dataKeyFor(subject);
+    const dataKey = await this.secret(`data-key/${subject}`, () => randomBytes(KEY_BYTES));
     try {
       return sealSecret(dataKey, subject, place, form, secret);
     } finally {
@@ -98,5 +92,17 @@ export class VaultKeys {
     if (!clusterKey.isCurrent(name, wrapped))
       await this.#vault.replace(name, wrapped, await clusterKey.wrap(name, secret));
     return secret;
+  }
+
+  /** Returns the private key `name`, storing the result of `generate` if it does not exist yet. */
+  async privateKey(name: string, generate: () => KeyPairKeyObjectResult): Promise<KeyObject> {
+    const pkcs8 = await this.secret(name, () =>
+      generate().privateKey.export({ format: 'der', type: 'pkcs8' }),
+    );
+    try {
+      return createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+    } finally {
+      pkcs8.fill(0);
+    }
   }
 }

@@ -30,6 +30,8 @@ const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the th
 
 const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
+type NewPassword = { form: PasswordForm; bits: number; place: SecretPlace };
+
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
@@ -45,31 +47,21 @@ export class WebmailKeys {
     return this.#vaultKeys.secret('webmail-names', () => randomBytes(32));
   }
 
-  async open(
-    address: string,
-    form: PasswordForm,
-    bits: number,
-    place: SecretPlace,
-  ): Promise<OpenedWebmailAccount> {
+  async open(request: NewPassword & { address: string }): Promise<OpenedWebmailAccount> {
+    const { address, place } = request;
     const { privateKey, publicKey } = newBoxKey();
     const nameKey = await this.nameKey();
     const name = accountName(nameKey, address);
     nameKey.fill(0);
     const subject = `partner/${addressKey(address)}`;
     const key = await this.#vaultKeys.seal(subject, place, 'pkcs8', privateKey);
-    return { name, publicKey, key, ...(await this.#password(subject, place, form, bits, privateKey)) };
+    return { name, publicKey, key, ...(await this.#password(subject, request, privateKey)) };
   }
 
   /** `opened` is the version of the event that carries the account's key. */
-  async reset(
-    stream: string,
-    opened: number,
-    form: PasswordForm,
-    bits: number,
-    place: SecretPlace,
-  ): Promise<ResetWebmailPassword> {
-    const { sealed, secret } = await this.#open(stream, opened, 'key', 'pkcs8');
-    return this.#password(sealed.subject, place, form, bits, secret);
+  async reset(request: NewPassword & { stream: string; opened: number }): Promise<ResetWebmailPassword> {
+    const { sealed, secret } = await this.#open(request.stream, request.opened, 'key', 'pkcs8');
+    return this.#password(sealed.subject, request, secret);
   }
 
   /** The password in event `version`. */
@@ -92,9 +84,7 @@ export class WebmailKeys {
   /** Generates and seals a new password, and locks the private key with it. Zeroes `privateKey`. */
   async #password(
     subject: string,
-    place: SecretPlace,
-    form: PasswordForm,
-    bits: number,
+    { form, bits, place }: NewPassword,
     privateKey: Buffer,
   ): Promise<ResetWebmailPassword> {
     const password = generatePassword(form, randomBytes(randomBytesNeeded(form, bits)));
