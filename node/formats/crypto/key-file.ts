@@ -53,8 +53,7 @@ function textOf(octets: Uint8Array): string {
   return Buffer.from(octets).toString('latin1').replaceAll('\0', '');
 }
 
-// An unsupported key store, recognised by its magic bytes, and how to export keys from it.
-
+/** An unsupported key store, recognised by its magic bytes, and how to export keys from it. */
 interface ForeignStore {
   readonly name: string;
   readonly begins: Buffer;
@@ -81,11 +80,6 @@ const STORES: readonly ForeignStore[] = [
   store('ZIP archive', 'PK\x03\x04', 'unpack it first'),
 ];
 
-function foreignStore(octets: Uint8Array): { name: string; reason: string } | null {
-  const found = STORES.find(({ begins, at }) => begins.equals(octets.subarray(at, at + begins.length)));
-  return found ? { name: found.name, reason: found.reason } : null;
-}
-
 export type KeyFilePart =
   /** DER: a certificate, or a P7B with any number of them; `pkcs12` is a PFX. `openpgp`: packets. */
   | { readonly kind: 'certificates' | 'pkcs12' | 'openpgp'; readonly octets: Uint8Array }
@@ -95,8 +89,8 @@ export type KeyFilePart =
 
 /** Returns an empty list if the file has no keys or certificates. */
 export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
-  const foreign = foreignStore(octets);
-  if (foreign) return [{ kind: 'unreadable', ...foreign }];
+  const foreign = STORES.find(({ begins, at }) => begins.equals(octets.subarray(at, at + begins.length)));
+  if (foreign) return [{ kind: 'unreadable', name: foreign.name, reason: foreign.reason }];
   const blocks = keyBlocks(octets);
   if (blocks.length > 0) return blocks.flatMap(partOfBlock);
   const binary = partsOfBinary(octets);

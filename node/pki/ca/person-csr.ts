@@ -3,14 +3,13 @@
  * certificate is later imported like any other. Until then the user signs as before.
  */
 
-import { createPublicKey } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { type Der, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { extension, schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
+import { extension, schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { commonNameOf, mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
@@ -72,14 +71,13 @@ export async function makePersonRequest(
   const algorithm = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
   const keyMeta = stepOf(meta, 'key');
   const key = await generateKey(ports, algorithm, { kind: 'person', address }, 'both', keyMeta);
-  const publicKey = createPublicKey({ key: Buffer.from(key.publicKey), format: 'der', type: 'spki' });
   const request = await writeCertificateRequest(
     {
       subject: person.subject ?? writeName(commonNameOf(address)),
       publicKey: key.publicKey,
       extensions: [extension(OID.subjectAltName, sequence(mailboxName(address)))],
     },
-    schemeForKey(publicKey),
+    schemeForSpki(key.publicKey),
     (scheme, tbs) => ports.keys.sign({ keyId: key.keyId, scheme, tbs }),
   );
   return { kind: 'done', key, request };

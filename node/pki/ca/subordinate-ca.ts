@@ -3,7 +3,6 @@
  * certificate is installed with its chain.
  */
 
-import { createPublicKey } from 'node:crypto';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
 import {
@@ -14,7 +13,7 @@ import {
 } from '#domain/pki/certificates/issuing.ts';
 import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
+import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
@@ -37,14 +36,13 @@ export async function requestAuthority(
   const authorityId = `people-${number}`;
   const owner = { kind: 'authority', id: authorityId } as const;
   const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
-  const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
   const request = await writeCertificateRequest(
     {
       subject: nameOfAuthority(nameBelow(root.certificate, `Issuing ${number}`)),
       publicKey,
       extensions: subordinateExtensions('people'),
     },
-    schemeForKey(key),
+    schemeForSpki(publicKey),
     (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
   );
   const facts = { authorityId, keyId, request: toBase64Url(request) };

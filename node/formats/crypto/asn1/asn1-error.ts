@@ -15,3 +15,13 @@ export class Asn1Error extends Error {
     this.code = code;
   }
 }
+
+/** Runs a parser on untrusted input and returns null instead of throwing an Asn1Error. */
+export function readOrNull<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Asn1Error) return null;
+    throw error;
+  }
+}

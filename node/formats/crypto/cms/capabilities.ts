@@ -4,7 +4,7 @@ import {
   algorithm,
   readAlgorithm,
 } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import type { BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { addedCiphers } from './extension-registry.ts';
@@ -12,32 +12,27 @@ import { addedCiphers } from './extension-registry.ts';
 /** Real lists have about ten. */
 const CAPABILITIES_MAX = 64;
 
+/** RFC 9936 §2.4, RFC 9882 appendix A */
+export const POST_QUANTUM = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
+
 /** The algorithms that Sealgate accepts by default. Sent with every signature. */
-export const OUR_CAPABILITIES: Buffer = encodeDer(
-  sequence(
-    algorithm(OID.aes256Gcm, 'absent'),
-    algorithm(OID.aes128Gcm, 'absent'),
-    algorithm(OID.aes256Cbc, 'absent'),
-    algorithm(OID.aes192Cbc, 'absent'),
-    algorithm(OID.aes128Cbc, 'absent'),
-    algorithm(OID.rsaOaep, 'absent'),
-    algorithm(OID.rsaPss, 'absent'),
-    // RFC 5753 §5, RFC 8418 §4: the scheme, and the key wrap as its parameter.
-    algorithm(OID.ecdhStdSha256, algorithm(OID.aes256Wrap, 'absent')),
-    algorithm(OID.ecdhHkdfSha256, algorithm(OID.aes256Wrap, 'absent')),
-    // RFC 9936 §2.4, RFC 9882 appendix A
-    ...[OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87].map((type) => algorithm(type, 'absent')),
-  ),
-);
+const BUILT_IN = [
+  algorithm(OID.aes256Gcm, 'absent'),
+  algorithm(OID.aes128Gcm, 'absent'),
+  algorithm(OID.aes256Cbc, 'absent'),
+  algorithm(OID.aes192Cbc, 'absent'),
+  algorithm(OID.aes128Cbc, 'absent'),
+  algorithm(OID.rsaOaep, 'absent'),
+  algorithm(OID.rsaPss, 'absent'),
+  // RFC 5753 §5, RFC 8418 §4: the scheme, and the key wrap as its parameter.
+  algorithm(OID.ecdhStdSha256, algorithm(OID.aes256Wrap, 'absent')),
+  algorithm(OID.ecdhHkdfSha256, algorithm(OID.aes256Wrap, 'absent')),
+  ...POST_QUANTUM.map((type) => algorithm(type, 'absent')),
+];
 
 /** Includes ciphers added by extensions. */
 export function capabilitiesToAnnounce(): Buffer {
-  const added = addedCiphers();
-  if (added.length === 0) return OUR_CAPABILITIES;
-  const own = readCapabilities(readBer(OUR_CAPABILITIES)).map(({ oid, parameters }) =>
-    algorithm(oid, parameters ?? 'absent'),
-  );
-  return encodeDer(sequence(...own, ...added.map(({ oid }) => algorithm(oid, 'absent'))));
+  return encodeDer(sequence(...BUILT_IN, ...addedCiphers().map(({ oid }) => algorithm(oid, 'absent'))));
 }
 
 /** Throws Asn1Error. An overlong list is truncated. */

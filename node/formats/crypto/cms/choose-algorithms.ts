@@ -5,12 +5,14 @@
  * announced. Weak ones are never used: a list without a strong algorithm gets the default.
  */
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { HashName, SignatureScheme } from '../key-operations/port.ts';
+import type { SignatureScheme } from '../key-operations/port.ts';
+import { POST_QUANTUM } from './capabilities.ts';
 import type { ContentAlgorithm } from './content-cipher.ts';
 import { addedCiphers } from './extension-registry.ts';
+import { curveHash } from './key-strength.ts';
 import { readTransport, type SendTransport } from './key-transport.ts';
 import type { EnvelopeRecipient } from './recipient-info.ts';
 
@@ -77,14 +79,9 @@ function transportOf(
 
 /** The key transport for this capability, or null if it is not OAEP or has parameters that we never send. */
 export function transportNamed(capability: AlgorithmIdentifier): SendTransport | null {
-  try {
-    const transport = readTransport(capability);
-    if (transport?.scheme !== 'rsa-oaep' || transport.hash !== transport.mgfHash) return null;
-    return transport.hash === 'sha224' ? null : `rsa-oaep-${transport.hash}`;
-  } catch (error) {
-    if (error instanceof Asn1Error) return null;
-    throw error;
-  }
+  const transport = readOrNull(() => readTransport(capability));
+  if (transport?.scheme !== 'rsa-oaep' || transport.hash !== transport.mgfHash) return null;
+  return transport.hash === 'sha224' ? null : `rsa-oaep-${transport.hash}`;
 }
 
 /** Recipients of the same class can share a message, since one signature scheme and content algorithm suit them all. */
@@ -99,8 +96,6 @@ export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'p
   return announces(capabilities, OID.rsaPss) ? 'pss' : 'pkcs1';
 }
 
-const POST_QUANTUM = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
-
 /**
  * A client announces each parameter set that it supports (RFC 9936 §2.4, RFC 9882 appendix A). Both kinds are required,
  * since a message signed with ML-DSA names an ML-KEM certificate for replies.
@@ -110,13 +105,6 @@ export const readPostQuantum = (all: readonly Capabilities[]): boolean =>
 
 /** RFC 4055 §3.1 */
 const PSS_SALT_BYTES = 32;
-
-const CURVE_HASHES: Readonly<Record<string, HashName>> = {
-  secp384r1: 'sha384',
-  brainpoolP384r1: 'sha384',
-  secp521r1: 'sha512',
-  brainpoolP512r1: 'sha512',
-};
 
 /** The signature scheme for a certificate, or null if its key cannot sign. RSA-PSS requires that all recipients announced it. */
 export function chooseScheme(
@@ -133,7 +121,7 @@ export function chooseScheme(
     case 'rsa-pss':
       return { scheme: 'rsa-pss', hash: 'sha256', saltBytes: PSS_SALT_BYTES };
     case 'ec':
-      return { scheme: 'ecdsa', hash: CURVE_HASHES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 'sha256' };
+      return { scheme: 'ecdsa', hash: curveHash(key) };
     case 'ed25519':
       return { scheme: 'ed25519' };
     case 'ml-dsa-44':

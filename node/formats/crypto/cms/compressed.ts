@@ -27,8 +27,6 @@ export interface CompressedReport {
   readonly contentBytes: number;
 }
 
-class BudgetSpent extends Error {}
-
 /** Rejects only if the source or the sink throws, never because of the message. */
 export async function readCompressed(source: CompressedSource): Promise<CompressedReport> {
   const stream = new BerStream(source.cms);
@@ -49,13 +47,12 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
     stream.enter(contextTag(0, true));
     for await (const piece of inflated(stream.octets())) {
       contentBytes += piece.length;
-      if (contentBytes > source.bytesMax) throw new BudgetSpent();
+      if (contentBytes > source.bytesMax) return report('too-large');
       source.onContent(piece);
     }
     for (let depth = 0; depth < 4; depth++) stream.leave();
     return report(null);
   } catch (error) {
-    if (error instanceof BudgetSpent) return report('too-large');
     if (error instanceof Asn1Error || isZlibError(error)) return report('malformed');
     throw error;
   } finally {

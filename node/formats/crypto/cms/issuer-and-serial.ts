@@ -2,10 +2,10 @@
  * Names of a certificate inside CMS: issuer and serial number, or subject key identifier (RFC 5652 §5.3, §6.2.1).
  */
 import { createHash } from 'node:crypto';
-import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, sequence, tlv } from '#node/formats/crypto/asn1/der-writer.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { keyBitsOf, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { keyIdentifier } from '#node/formats/crypto/x509/certificate-content.ts';
 
 export type CertificateName =
@@ -38,9 +38,7 @@ export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
   const known = keyIds.get(certificate);
   if (known) return known;
   const { spki, extensions } = certificate;
-  const fields = readBer(spki).children();
-  fields.next();
-  const computed = [spki, fields.bits().bytes].map((octets) => createHash('sha1').update(octets).digest());
+  const computed = [spki, keyBitsOf(spki)].map((octets) => createHash('sha1').update(octets).digest());
   const all = [
     ...(extensions.subjectKeyId ? [extensions.subjectKeyId] : []),
     ...computed,

@@ -58,3 +58,14 @@ function rsaStrength(bits: number): Strength {
   if (bits > RSA_BITS_MAX) return 'unsupported';
   return bits < RSA_BITS_WEAK_BELOW ? 'weak' : 'fine';
 }
+
+const CURVE_HASHES: Readonly<Record<string, 'sha384' | 'sha512'>> = {
+  secp384r1: 'sha384',
+  brainpoolP384r1: 'sha384',
+  secp521r1: 'sha512',
+  brainpoolP512r1: 'sha512',
+};
+
+/** The hash that matches the strength of an EC key's curve. */
+export const curveHash = (key: KeyObject): 'sha256' | 'sha384' | 'sha512' =>
+  CURVE_HASHES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 'sha256';

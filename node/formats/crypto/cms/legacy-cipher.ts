@@ -100,7 +100,7 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
 
 const binary = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
-function rc4(key: Uint8Array): Decipher {
+export function rc4(key: Uint8Array): Decipher {
   const state = Uint8Array.from({ length: 256 }, (_, i) => i);
   const swap = (a: number, b: number) => {
     const previous = state[a] as number;

@@ -8,7 +8,7 @@
 
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { Asn1Error, readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -216,14 +216,7 @@ function release({ onContent }: OpenRequest, piece: Uint8Array): void {
 }
 
 /** Once the key is in use, a malformed structure must look like any other decryption failure. */
-function withUniformFailure(open: () => boolean): boolean {
-  try {
-    return open();
-  } catch (error) {
-    if (error instanceof Asn1Error) return false;
-    throw error;
-  }
-}
+const withUniformFailure = (open: () => boolean): boolean => readOrNull(open) ?? false;
 
 function finalOrNull(decipher: { final(): Uint8Array }): Uint8Array | null {
   try {

@@ -10,7 +10,7 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readType } from './cms-type.ts';
 import { digestOf } from './digest-algorithm.ts';
@@ -102,13 +102,7 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
     stream.enter(contextTag(0, true));
     stream.enter(TAG.sequence);
     stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
-    const algorithms = readAlgorithms(stream.element(SMALL_ELEMENT_BYTES_MAX), DIGEST_ALGORITHMS_MAX);
-    readContent(
-      stream,
-      source,
-      parsed,
-      algorithms.map(({ oid }) => oid),
-    );
+    readContent(stream, source, parsed);
     readSets(stream, parsed);
     for (let depth = 0; depth < 3; depth++) stream.leave();
     return true;
@@ -120,9 +114,9 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
   }
 }
 
-/** EncapsulatedContentInfo (RFC 5652 §5.2); hashed by every algorithm announced before it. */
-function readContent(stream: BerStream, source: SignedSource, parsed: Parsed, announced: string[]): void {
-  for (const oid of announced) {
+/** The digest algorithms, and the EncapsulatedContentInfo (RFC 5652 §5.2), which is hashed with each of them. */
+function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): void {
+  for (const { oid } of readAlgorithms(stream.element(SMALL_ELEMENT_BYTES_MAX), DIGEST_ALGORITHMS_MAX)) {
     const digest = digestOf(oid);
     if (digest !== null && digest.strength !== 'forbidden') parsed.digests.set(oid, createHash(digest.hash));
   }
@@ -169,11 +163,10 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   if (source.detached !== undefined && signerInfos.length === 1) {
     hashDetached(source.detached, digests, (signerInfos[0] as SignerInfo).digestAlgorithm.oid);
   }
-  const read = readerOf(source);
-  const sent = parsed.certificates.map(read).filter((certificate) => certificate !== null);
+  const sent = parsed.certificates.flatMap((der) => readable(source, der) ?? []);
   const only = signerInfos.length === 1;
   return signerInfos.map((signer) => {
-    const certificate = certificateOf(signer.name, sent, source, read);
+    const certificate = certificateOf(signer.name, sent, source);
     const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
     const keyPreference = signer.signed?.encryptionKey ?? null;
     const encryptionCertificate =
@@ -203,22 +196,15 @@ function certificateOf(
   name: CertificateName,
   sent: readonly X509Certificate[],
   source: SignedSource,
-  read: (der: Uint8Array) => X509Certificate | null,
 ): X509Certificate | null {
   const found = sent.find((certificate) => isNamed(certificate, name));
   if (found !== undefined) return found;
   const der = source.findCertificate?.(name) ?? null;
-  return der === null ? null : read(der);
+  return der === null ? null : readable(source, der);
 }
 
-/** The returned function gives null for an unreadable certificate. */
-function readerOf({ readCertificate: read = readCertificate }: SignedSource) {
-  return (der: Uint8Array): X509Certificate | null => {
-    try {
-      return read(der);
-    } catch (error) {
-      if (error instanceof X509Error) return null;
-      throw error;
-    }
-  };
+/** Returns null for an unreadable certificate. */
+function readable(source: SignedSource, der: Uint8Array): X509Certificate | null {
+  const certificate = tryParse(() => (source.readCertificate ?? readCertificate)(der));
+  return certificate instanceof X509Error ? null : certificate;
 }

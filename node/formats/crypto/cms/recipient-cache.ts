@@ -2,7 +2,7 @@
  * Caches and indexes the recipient list of an encrypted message. The message is decrypted once per user with only that
  * user's keys, so scanning the list each time would be quadratic.
  */
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { keyIdsOf } from './issuer-and-serial.ts';
 import { type DecryptionKey, isDiffieHellman, namesInRecipient } from './recipient-match.ts';
 
@@ -49,11 +49,6 @@ function positionsByName(entries: readonly Uint8Array[]): Map<string | null, num
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
 function namesOf(entry: Uint8Array): (string | null)[] {
-  try {
-    if (isDiffieHellman(entry)) return [null];
-    return namesInRecipient(entry).map((name) => textOf('serial' in name ? name.serial : name.keyId));
-  } catch (error) {
-    if (error instanceof Asn1Error) return [null];
-    throw error;
-  }
+  const names = readOrNull(() => (isDiffieHellman(entry) ? null : namesInRecipient(entry)));
+  return names?.map((name) => textOf('serial' in name ? name.serial : name.keyId)) ?? [null];
 }

@@ -28,7 +28,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
 import { sendAgreement } from './key-agreement.ts';
 import { keyEncapsulation } from './key-encapsulation.ts';
-import { keyStrength } from './key-strength.ts';
+import { curveHash, keyStrength } from './key-strength.ts';
 import { oaepHashOf, type SendTransport, transportIdentifier } from './key-transport.ts';
 
 export interface EnvelopeRecipient {
@@ -93,7 +93,10 @@ function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
 /** RFC 5652 §6.2.2, RFC 5753 §3.1.1, RFC 8418 §3.1: an ephemeral key for each recipient; [1] IMPLICIT. */
 function keyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
   const ephemeral = ephemeralFor(key);
-  const agreement = sendAgreement(agreementKind(key), contentKey.length);
+  const agreement = sendAgreement(
+    key.asymmetricKeyType === 'x25519' ? 'x25519' : curveHash(key),
+    contentKey.length,
+  );
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
   const keyId = keyIdOf(recipient);
   const name =
@@ -113,18 +116,6 @@ function ephemeralFor(key: KeyObject): KeyObject {
   if (namedCurve === undefined)
     throw new RecipientKeyError('no encryption to a key on a curve without a name');
   return generateKeyPairSync('ec', { namedCurve }).privateKey;
-}
-
-const CURVE_HASHES: Readonly<Record<string, 'sha384' | 'sha512'>> = {
-  secp384r1: 'sha384',
-  brainpoolP384r1: 'sha384',
-  secp521r1: 'sha512',
-  brainpoolP512r1: 'sha512',
-};
-
-function agreementKind(key: KeyObject): 'x25519' | 'sha256' | 'sha384' | 'sha512' {
-  if (key.asymmetricKeyType === 'x25519') return 'x25519';
-  return CURVE_HASHES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 'sha256';
 }
 
 /** OriginatorPublicKey is a SubjectPublicKeyInfo under [1] IMPLICIT. */

@@ -95,11 +95,7 @@ function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch
     key,
     text,
     contentKey: (port, lengthBytes) =>
-      orRandom(async () => {
-        const secret = await port.decapsulate({ keyId: key.keyId, ciphertext });
-        const contentKey = unwrap(secret);
-        return contentKey?.length === lengthBytes ? contentKey : randomBytes(lengthBytes);
-      }, lengthBytes),
+      orRandom(async () => unwrap(await port.decapsulate({ keyId: key.keyId, ciphertext })), lengthBytes),
   };
 }
 
@@ -167,17 +163,16 @@ function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreemen
     contentKey: (port, lengthBytes) =>
       orRandom(async () => {
         const secret = await port.deriveSharedSecret({ keyId: key.keyId, peerPublicKey });
-        const contentKey = scheme.unwrap(secret, wrapped, userKeying);
-        return contentKey?.length === lengthBytes ? contentKey : randomBytes(lengthBytes);
+        return scheme.unwrap(secret, wrapped, userKeying);
       }, lengthBytes),
   };
 }
 
 /** Any error that the sender can cause must be indistinguishable from bad padding. */
-async function orRandom(unwrap: () => Promise<Uint8Array>, lengthBytes: number): Promise<Uint8Array> {
+async function orRandom(unwrap: () => Promise<Uint8Array | null>, lengthBytes: number): Promise<Uint8Array> {
   try {
     const key = await unwrap();
-    return key.length === lengthBytes ? key : randomBytes(lengthBytes);
+    return key?.length === lengthBytes ? key : randomBytes(lengthBytes);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : null;
     if (code === 'malformed' || code === 'wrong-key-type') return randomBytes(lengthBytes);

@@ -8,6 +8,7 @@ import {
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
+import { POST_QUANTUM } from './capabilities.ts';
 import { transportNamed } from './choose-algorithms.ts';
 import { addedCipher, addedProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
@@ -27,9 +28,7 @@ export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly Algori
   'energy-market': rsa(OID.aes128Gcm),
   'energy-market-cbc': rsa(OID.aes256Cbc),
   // In addition to what the partner announced (domain/pki/partners/partner.ts).
-  'post-quantum': list(
-    ...[OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87].map((type) => algorithm(type, 'absent')),
-  ),
+  'post-quantum': list(...POST_QUANTUM.map((type) => algorithm(type, 'absent'))),
 };
 
 /** Returns null for an unknown profile. */

@@ -32,17 +32,6 @@ import type { Content } from './content.ts';
 import { digestNamed, WHOLE_DIGEST } from './digest-algorithm.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
 
-// Signed attributes of a SignerInfo (RFC 5652 §11, RFC 8551 §2.5), as they are signed: DER, SET OF.
-
-export interface AttributeFacts {
-  readonly contentType: string;
-  readonly messageDigest: Uint8Array;
-  readonly signingTimeMs: number;
-  readonly signer: X509Certificate;
-  /** The certificate that replies should be encrypted to; null if that is the signer's own, or there is none. */
-  readonly encryptionCertificate: X509Certificate | null;
-}
-
 const attribute = (type: string, value: Der): Buffer => encodeDer(sequence(oid(type), set(value)));
 
 const DATA_TYPE = attribute(OID.contentType, oid(OID.data));
@@ -53,18 +42,18 @@ function capabilitiesAttribute(): Buffer {
   return capabilities;
 }
 
-/** The octets to be signed. */
-function signedAttributes(facts: AttributeFacts): Buffer {
+/** The signed attributes (RFC 5652 §11, RFC 8551 §2.5) as they are signed: DER, SET OF. */
+function signedAttributes(request: SignRequest, contentType: string, messageDigest: Uint8Array): Buffer {
   const attributes = [
-    facts.contentType === OID.data ? DATA_TYPE : attribute(OID.contentType, oid(facts.contentType)),
-    attribute(OID.messageDigest, octetString(facts.messageDigest)),
-    attribute(OID.signingTime, time(facts.signingTimeMs)),
+    contentType === OID.data ? DATA_TYPE : attribute(OID.contentType, oid(contentType)),
+    attribute(OID.messageDigest, octetString(messageDigest)),
+    attribute(OID.signingTime, time(request.signingTimeMs)),
     capabilitiesAttribute(),
-    attribute(OID.signingCertificateV2, signingCertificateV2(facts.signer)),
+    attribute(OID.signingCertificateV2, signingCertificateV2(request.certificate)),
   ];
-  if (facts.encryptionCertificate !== null) {
+  if (request.encryptionCertificate !== null) {
     // RFC 8551 §2.5.3: [0] IssuerAndSerialNumber
-    const name = issuerAndSerial(facts.encryptionCertificate);
+    const name = issuerAndSerial(request.encryptionCertificate);
     attributes.push(attribute(OID.encryptionKeyPreference, tlv(contextTag(0, true), ...name.parts)));
     // Outlook reads only its own attribute, and would otherwise encrypt replies to the signing certificate.
     attributes.push(attribute(OID.microsoftEncryptionKeyPreference, name));
@@ -173,13 +162,7 @@ async function signContent(
   const { certificate, scheme } = request;
   const hash = createHash(digestHashOf(scheme));
   for (const piece of content) hash.update(piece);
-  const attributes = signedAttributes({
-    contentType,
-    messageDigest: hash.digest(),
-    signingTimeMs: request.signingTimeMs,
-    signer: certificate,
-    encryptionCertificate: request.encryptionCertificate,
-  });
+  const attributes = signedAttributes(request, contentType, hash.digest());
   const signature = await request.sign(scheme, attributes);
   // RFC 5652 §5.4: signed under the tag of SET OF, sent as [0] IMPLICIT.
   const tagged = Buffer.from(attributes);

@@ -1,6 +1,6 @@
 /** Parses SignerInfo (RFC 5652 §5.3), preserving the exact octets of the signed attributes. */
 import { type AlgorithmIdentifier, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { Asn1Error, readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -114,13 +114,7 @@ const SINGLE_VALUED = new Set<string>([OID.contentType, OID.messageDigest, OID.s
 
 /** Treats a malformed advisory attribute as absent. */
 function lenient<T>(value: BerElement | undefined, read: (value: BerElement) => T): T | null {
-  if (value === undefined) return null;
-  try {
-    return read(value);
-  } catch (error) {
-    if (error instanceof Asn1Error) return null;
-    throw error;
-  }
+  return value === undefined ? null : readOrNull(() => read(value));
 }
 
 /** RFC 8551 §2.5.3: CHOICE of [0] IssuerAndSerialNumber, [1] RecipientKeyIdentifier, [2] SubjectKeyIdentifier. */

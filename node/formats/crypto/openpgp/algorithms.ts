@@ -54,10 +54,15 @@ const CURVES: Readonly<Record<string, string>> = {
   nistP521: 'P-521',
   ed25519Legacy: 'Ed25519',
   curve25519Legacy: 'X25519',
-  brainpoolP256r1: 'brainpoolP256r1',
-  brainpoolP384r1: 'brainpoolP384r1',
-  brainpoolP512r1: 'brainpoolP512r1',
-  secp256k1: 'secp256k1',
+};
+
+/** Algorithms that are tied to one curve. */
+const NATIVE_CURVES: Readonly<Record<string, string>> = {
+  eddsaLegacy: 'Ed25519',
+  ed25519: 'Ed25519',
+  ed448: 'Ed448',
+  x25519: 'X25519',
+  x448: 'X448',
 };
 
 /** `RSA-3072`, `ECDSA P-256`, `Ed25519`, `ECDH X25519` … */
@@ -72,21 +77,12 @@ export function publicKeyName(info: AlgorithmInfo): NamedAlgorithm {
       return { name: `DSA-${info.bits}`, weak: true };
     case 'elgamal':
       return { name: `ElGamal-${info.bits}`, weak: true };
-    case 'eddsaLegacy':
-    case 'ed25519':
-      return { name: 'Ed25519', weak: false };
-    case 'ed448':
-      return { name: 'Ed448', weak: false };
-    case 'x25519':
-      return { name: 'X25519', weak: false };
-    case 'x448':
-      return { name: 'X448', weak: false };
     case 'ecdh':
       return { name: `ECDH ${curve}`, weak: false };
     case 'ecdsa':
       return { name: `ECDSA ${curve}`, weak: false };
     default:
-      return { name: info.algorithm, weak: false };
+      return { name: NATIVE_CURVES[info.algorithm] ?? info.algorithm, weak: false };
   }
 }
 

@@ -54,8 +54,8 @@ export async function certifiedKey(
     }
     const others = part.signatures.filter((item) => !isBy(item, ourId));
     const isValid = valid.has(Buffer.from(part.body).toString('utf8'));
-    const ours = isValid ? [await certificationOf(part, primary, chosen, certification)] : [];
-    certified.push({ ...part, signatures: [...others, ...ours] });
+    const added = isValid ? [await certificationOf(part, primary, chosen, certification)] : [];
+    certified.push({ ...part, signatures: [...others, ...added] });
   }
   return joinParts(certified);
 }

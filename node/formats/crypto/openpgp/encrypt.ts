@@ -108,12 +108,8 @@ async function suiteForAll(chosen: readonly EncryptionPart[], date: Date): Promi
   const isSame = chosen.every(
     ({ suite }) => suite.cipher === first.suite.cipher && suite.aead === first.suite.aead,
   );
-  return isSame
-    ? first.suite
-    : suiteOf(
-        chosen.map(({ key }) => key),
-        date,
-      );
+  const keys = chosen.map(({ key }) => key);
+  return isSame ? first.suite : suiteOf(keys, date);
 }
 
 async function suiteOf(encryptionKeys: Key[], date: Date): Promise<Suite> {

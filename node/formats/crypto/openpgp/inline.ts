@@ -37,14 +37,15 @@ export async function openInline(
 ): Promise<InlineOpening | null> {
   const text = Buffer.from(request.text.buffer, request.text.byteOffset, request.text.length);
   const blocks = inlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
-  if (blocks.length === 0) return null;
+  const [first] = blocks;
+  if (!first) return null;
   const pieces: InlinePiece[] = [];
   let at = 0;
   const textUntil = (end: number): void => {
     const between = text.subarray(at, end);
     if (/\S/.test(between.toString('latin1'))) pieces.push({ kind: 'text', text: between });
   };
-  const outside = outsideOf(text.toString('latin1'), blocks);
+  const outside = text.toString('latin1', 0, first.start) + text.toString('latin1', first.end);
   const whole = blocks.length === 1 && outside.trim() === '';
   for (const block of blocks.slice(0, BLOCKS_MAX)) {
     textUntil(block.start);
@@ -76,16 +77,6 @@ function inlineBlocks(text: string): InlineBlock[] {
     MARK.lastIndex = end;
   }
   return blocks;
-}
-
-function outsideOf(text: string, blocks: readonly InlineBlock[]): string {
-  let at = 0;
-  let outside = '';
-  for (const { start, end } of blocks) {
-    outside += text.slice(at, start);
-    at = end;
-  }
-  return outside + text.slice(at);
 }
 
 async function openBlock(

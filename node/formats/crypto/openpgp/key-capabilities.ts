@@ -1,5 +1,5 @@
 /** Whether a key can currently sign and encrypt outgoing mail, and if not, why. */
-import { config } from 'openpgp';
+import { type Config, config, type Key, type Subkey } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
 
@@ -18,27 +18,20 @@ export interface KeyAbilities {
   readonly encrypt: Ability;
 }
 
-type ParsedKey = Awaited<ReturnType<typeof parsedKey>>;
-type Part = Awaited<ReturnType<ParsedKey['getSigningKey']>>;
+type Part = Key | Subkey;
 /** The part of the key that would be used; rejects when there is none. */
-type Choose = (date: Date, settings: typeof config) => Promise<Part>;
+type Choose = (date: Date, settings: Config) => Promise<Part>;
 
 /** Throws `malformed` or `too-large`. */
 export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
   const key = await parsedKey(publicKey);
   const date = validationTime(atMs);
   const expiryTimes = await pastExpiryTimes(key, date);
+  const signing: Choose = (at, settings) => key.getSigningKey(undefined, at, undefined, settings);
+  const encryption: Choose = (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings);
   return {
-    sign: await abilityOf(
-      (at, settings) => key.getSigningKey(undefined, at, undefined, settings),
-      date,
-      expiryTimes,
-    ),
-    encrypt: await abilityOf(
-      (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings),
-      date,
-      expiryTimes,
-    ),
+    sign: await abilityOf(signing, date, expiryTimes),
+    encrypt: await abilityOf(encryption, date, expiryTimes),
   };
 }
 
@@ -62,8 +55,7 @@ export async function abilitiesOfOwnKey(
 }
 
 async function abilityOf(choose: Choose, date: Date, expiryTimes: readonly number[]): Promise<Ability> {
-  const chosen = (at: Date, settings: typeof config): Promise<Part | null> =>
-    choose(at, settings).catch(() => null);
+  const chosen = (at: Date, settings: Config): Promise<Part | null> => choose(at, settings).catch(() => null);
   if (await chosen(date, config)) return { can: true };
   const weak = await chosen(date, READING);
   if (weak) {
@@ -76,7 +68,7 @@ async function abilityOf(choose: Choose, date: Date, expiryTimes: readonly numbe
 }
 
 /** The past expiry times of the key and its subkeys, latest first. */
-async function pastExpiryTimes(key: ParsedKey, date: Date): Promise<number[]> {
+async function pastExpiryTimes(key: Key, date: Date): Promise<number[]> {
   const times = await Promise.all([
     key.getExpirationTime(undefined, READING).catch(() => null),
     ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, READING).catch(() => null)),

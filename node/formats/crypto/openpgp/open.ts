@@ -291,24 +291,20 @@ async function readLiteral(
   encrypted: EncryptedReport | null,
 ): Promise<Opening> {
   const layers: LayerReport[] = encrypted ? [encrypted] : [];
+  const failed = (reason: string): Opening =>
+    notOpened({ ...(encrypted ?? failedReport('')), outcome: 'failed', reason });
   const [first] = outer;
   const compressed = outer.length === 1 && first instanceof CompressedOctets;
   let packets = outer;
   try {
     if (compressed) packets = await unpacked(first, request.budget);
   } catch {
-    return notOpened({ ...(encrypted ?? failedReport('')), outcome: 'failed', reason: 'malformed inside' });
+    return failed('malformed inside');
   }
   if (compressed) layers.push({ kind: 'compressed', technology: 'openpgp' });
   const literals = packets.filter((packet) => packet instanceof LiteralDataPacket);
   const literal = literals[0];
-  if (!literal || literals.length > 1) {
-    return notOpened({
-      ...(encrypted ?? failedReport('')),
-      outcome: 'failed',
-      reason: 'not exactly one literal',
-    });
-  }
+  if (!literal || literals.length > 1) return failed('not exactly one literal');
   const data = literal as unknown as { getBytes(): Uint8Array; getFilename(): string };
   const signatures = packets.filter(
     (packet) => !(packet instanceof LiteralDataPacket || packet instanceof OnePassSignaturePacket),

@@ -20,7 +20,7 @@ import {
   signedKeyOctets,
   signedUserIdOctets,
 } from './signature-packet.ts';
-import { hashedSubpacketsOf, SUBPACKET, secondsOctets, subpacket } from './subpackets.ts';
+import { SUBPACKET, secondsOctets, subpacket, subpacketsOf } from './subpackets.ts';
 
 /** Subpackets that belong to one signature and are not copied to its successor. */
 const REPLACED_SUBPACKETS: readonly number[] = [
@@ -56,7 +56,7 @@ export async function withExtendedExpiry(
       if (own?.binds === false) isRevoked = true;
       if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
     }
-    const fields = newest && !isRevoked ? hashedSubpacketsOf(bodyOfPacket(newest.octets)) : [];
+    const fields = newest && !isRevoked ? subpacketsOf(bodyOfPacket(newest.octets)).hashed : [];
     if (!newest || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
       renewed.push(part);
       continue;
@@ -67,11 +67,7 @@ export async function withExtendedExpiry(
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
     const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
-    const signed = Buffer.concat([
-      signedKeyOctets(by.packet.version, primary.body),
-      signedComponent(part, by),
-    ]);
-    const { packet } = await makeSignature(by, kind, signed, [
+    const { packet } = await makeSignature(by, kind, signedOctets(primary, part, by), [
       ...kept,
       subpacket(SUBPACKET.keyExpires, seconds),
     ]);
@@ -122,11 +118,12 @@ export async function keyWithSubkey(
       all.push(part);
       continue;
     }
-    const signed = Buffer.concat([
-      signedKeyOctets(by.packet.version, primary.body),
-      signedComponent(part, by),
-    ]);
-    const { packet } = await makeSignature(by, enums.signature.subkeyRevocation, signed, [reason]);
+    const { packet } = await makeSignature(
+      by,
+      enums.signature.subkeyRevocation,
+      signedOctets(primary, part, by),
+      [reason],
+    );
     all.push({ ...part, signatures: [packet, ...part.signatures] });
   }
   return Buffer.concat([joinParts(all), subkey]);
@@ -139,13 +136,8 @@ async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<s
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
     const id = keyPacket.getKeyID();
-    const succeeds = (part: Promise<unknown>): Promise<boolean> =>
-      part.then(
-        () => true,
-        () => false,
-      );
-    const encrypts = await succeeds(key.getEncryptionKey(id, date, undefined, READING));
-    if (encrypts && !(await succeeds(key.getSigningKey(id, date, undefined, READING))))
+    const encrypts = await key.getEncryptionKey(id, date, undefined, READING).catch(() => null);
+    if (encrypts && !(await key.getSigningKey(id, date, undefined, READING).catch(() => null)))
       found.push(keyPacket.getFingerprint());
   }
   return found;
@@ -164,7 +156,9 @@ async function keyToRenew(
   return { parts, primary, by: { signer, packet: keyPacket, hash: hashFor(keyPacket), atMs: signAtMs } };
 }
 
-function signedComponent({ tag, body }: KeyPart, by: ChosenSigner): Buffer {
-  if (tag === TAG.userId) return signedUserIdOctets(body);
-  return tag === TAG.publicSubkey ? signedKeyOctets(by.packet.version, body) : Buffer.alloc(0);
+/** What a self-signature over `part` covers (RFC 9580 §5.2.4). */
+function signedOctets(primary: KeyPart, { tag, body }: KeyPart, { packet }: ChosenSigner): Buffer {
+  const key = signedKeyOctets(packet.version, primary.body);
+  if (tag === TAG.userId) return Buffer.concat([key, signedUserIdOctets(body)]);
+  return tag === TAG.publicSubkey ? Buffer.concat([key, signedKeyOctets(packet.version, body)]) : key;
 }

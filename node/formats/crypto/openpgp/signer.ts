@@ -28,21 +28,11 @@ export async function signedMessage(chosen: ChosenSigner, content: Uint8Array): 
   const { packet: signature, salt } = await makeSignature(chosen, enums.signature.binary, content);
   const key = chosen.packet;
   const head = [enums.signature.binary, HASHES[chosen.hash].id, key.algorithm];
-  const onePass =
+  const fields =
     key.version === 6
-      ? packet(
-          TAG.onePassSignature,
-          Buffer.from([6, ...head, salt.length]),
-          salt,
-          Buffer.from(key.getFingerprint(), 'hex'),
-          Buffer.from([1]),
-        )
-      : packet(
-          TAG.onePassSignature,
-          Buffer.from([3, ...head]),
-          Buffer.from(key.getKeyID().toHex(), 'hex'),
-          Buffer.from([1]),
-        );
+      ? [Buffer.from([6, ...head, salt.length]), salt, Buffer.from(key.getFingerprint(), 'hex')]
+      : [Buffer.from([3, ...head]), Buffer.from(key.getKeyID().toHex(), 'hex')];
+  const onePass = packet(TAG.onePassSignature, ...fields, Buffer.from([1]));
   return [onePass, literalPacket(content), signature];
 }
 

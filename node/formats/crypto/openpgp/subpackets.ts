@@ -22,17 +22,11 @@ interface Subpacket {
 }
 
 /** Parses the body of a version 4 or 6 signature packet. Throws `malformed`. */
-function subpacketsOf(body: Uint8Array): {
-  readonly hashed: readonly Subpacket[];
-  readonly unhashed: readonly Subpacket[];
-} {
+export function subpacketsOf(body: Uint8Array): { hashed: Subpacket[]; unhashed: Subpacket[] } {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
   const hashed = areaAt(bytes, 4);
   return { hashed: hashed.subpackets, unhashed: areaAt(bytes, hashed.end).subpackets };
 }
-
-/** Those that the signature covers. */
-export const hashedSubpacketsOf = (body: Uint8Array): readonly Subpacket[] => subpacketsOf(body).hashed;
 
 function areaAt(bytes: Buffer, start: number): { subpackets: Subpacket[]; end: number } {
   const lengthBytes = bytes[0] === 6 ? 4 : 2;

@@ -19,11 +19,7 @@ export async function boundUserIds(key: Key, atMs: number): Promise<BoundUserIds
   const bound: string[] = [];
   for (const user of key.users.slice(0, USER_IDS_MAX)) {
     if (!user.userID) continue;
-    const isValid = await user.verify(date, READING).then(
-      () => true,
-      () => false,
-    );
-    if (isValid) bound.push(user.userID.userID);
+    if (await user.verify(date, READING).catch(() => null)) bound.push(user.userID.userID);
   }
   const primary = await key.getPrimaryUser(date, undefined, READING).then(
     ({ user }) => user.userID?.userID,

@@ -29,15 +29,11 @@ type SignedReport = Extract<LayerReport, { kind: 'signed' }>;
 
 const SIGNATURE_BYTES_MAX = 256 * 1024; // A signature packet is below 2 KB.
 
-interface DetachedVerification {
+interface DetachedVerification extends Pick<VerificationRequest, 'findSigners' | 'atMs' | 'whole'> {
   /** The signed octets, exactly as in the message. */
   readonly content: Uint8Array;
   /** Armoured or binary. */
   readonly signature: Uint8Array;
-  readonly findSigners: FindSigners;
-  readonly atMs: number;
-  /** The caller knows that the signature covers the whole message. */
-  readonly whole: boolean;
 }
 
 /** Never throws because of the message; problems are in the report. */
@@ -79,6 +75,7 @@ export interface VerificationRequest {
   readonly detached: boolean;
   readonly findSigners: FindSigners;
   readonly atMs: number;
+  /** The caller knows that the signature covers the whole message. */
   readonly whole: boolean;
 }
 
@@ -177,14 +174,8 @@ async function mathematicalProblem(
   try {
     // Times are checked separately in `keyProblem`, which reports a specific problem for each.
     const noDate = null as unknown as undefined;
-    await signature.verify(
-      packet,
-      signature.signatureType as enums.signature,
-      literal,
-      noDate,
-      detached,
-      READING,
-    );
+    const kind = signature.signatureType as enums.signature;
+    await signature.verify(packet, kind, literal, noDate, detached, READING);
     return null;
   } catch (error) {
     const { message } = error as Error;

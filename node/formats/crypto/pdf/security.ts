@@ -7,8 +7,38 @@
 import { Buffer } from 'node:buffer';
 import { type Cipheriv, createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { saslPrep } from '#domain/partners/pdf/saslprep.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { legacyCipherOf } from '#node/formats/crypto/cms/legacy-cipher.ts';
+import { rc4 } from '#node/formats/crypto/cms/legacy-cipher.ts';
+
+export type PdfAlgorithm = 'aes-256' | 'aes-128';
+
+/** ISO 32000-2 §7.6.4.3.3: readers ignore any further bytes. */
+const PASSWORD_BYTES_MAX = 127;
+/** ISO 32000-1 §7.6.3.3: with AES-128, readers ignore any further bytes. */
+const OLD_PASSWORD_BYTES_MAX = 32;
+const IV_BYTES = 16;
+/** ISO 32000-2 table 22: print (3, 12), copy (5), read aloud (10); reserved bits as they must be. */
+const PERMISSIONS = -1324;
+
+/** `not-latin`: revision 4 cannot encode the password. The first three come from SASLprep (RFC 4013). */
+export type SecurityRefusal = 'empty' | 'prohibited' | 'mixed-direction' | 'too-long' | 'not-latin';
+
+export interface PdfSecurity {
+  readonly algorithm: PdfAlgorithm;
+  readonly fileId: Buffer;
+  /** The variable entries of the encryption dictionary. */
+  readonly entries: Readonly<Record<string, Buffer | number>>;
+  /** A cipher for an object's stream, and the initialisation vector to write before its output. */
+  cipher(objectNumber: number): { readonly iv: Buffer; readonly cipher: Cipheriv };
+}
+
+export function pdfSecurity(
+  algorithm: PdfAlgorithm,
+  password: string,
+): PdfSecurity | { readonly refused: SecurityRefusal } {
+  const prepared = saslPrep(password);
+  if ('refused' in prepared) return prepared;
+  return algorithm === 'aes-256' ? aes256Security(prepared.text) : aes128Security(prepared.text);
+}
 
 // The standard security handler, revision 6: AES-256 (ISO 32000-2 §7.6.4.3.3 and §7.6.4.4.7 to .9).
 //
@@ -22,26 +52,24 @@ const ROUNDS_MIN = 64;
 const REPETITIONS = 64;
 const HASHES = ['sha256', 'sha384', 'sha512'] as const;
 
-export interface Revision6 {
-  readonly fileKey: Buffer;
-  readonly owner: Buffer;
-  readonly user: Buffer;
-  readonly ownerKey: Buffer;
-  readonly userKey: Buffer;
-  readonly permissions: Buffer;
-}
-
 /** `password` is in SASLprep form. The owner entries are random, so no password matches them, which also halves the work. */
-function makeRevision6(password: Buffer, permissions: number): Revision6 {
+function aes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+  const octets = Buffer.from(password, 'utf8');
+  if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileKey = randomBytes(KEY_BYTES);
-  const user = wrap(fileKey, password);
+  const user = wrap(fileKey, octets);
   return {
-    fileKey,
-    user: user.check,
-    userKey: user.wrapped,
-    owner: randomBytes(user.check.length),
-    ownerKey: randomBytes(KEY_BYTES),
-    permissions: sealPermissions(fileKey, permissions),
+    algorithm: 'aes-256',
+    fileId: randomBytes(16),
+    entries: {
+      O: randomBytes(user.check.length),
+      U: user.check,
+      OE: randomBytes(KEY_BYTES),
+      UE: user.wrapped,
+      Perms: sealPermissions(fileKey, PERMISSIONS),
+      P: PERMISSIONS,
+    },
+    cipher: () => withIv('aes-256-cbc', fileKey),
   };
 }
 
@@ -94,23 +122,23 @@ const PADDING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0
 const HASH_ROUNDS = 50;
 const CIPHER_ROUNDS = 20;
 
-export interface Revision4 {
-  readonly fileKey: Buffer;
-  readonly owner: Buffer;
-  readonly user: Buffer;
-}
-
-/**
- * `password` is in PDFDocEncoding, and readers use only its first 32 octets. The owner entry is random, so the user
- * password cannot be recovered from it.
- */
-function makeRevision4(password: Buffer, permissions: number, fileId: Buffer): Revision4 {
+/** The owner entry is random, so the user password cannot be recovered from it. */
+function aes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+  // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
+  if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
+  if (password.length > OLD_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
+  const fileId = randomBytes(16);
   const owner = randomBytes(PASSWORD_BYTES);
   const bits = Buffer.alloc(4);
-  bits.writeInt32LE(permissions);
-  const fileKey = hashRounds(md5(padded(password), owner, bits, fileId));
+  bits.writeInt32LE(PERMISSIONS);
+  const fileKey = hashRounds(md5(padded(Buffer.from(password, 'latin1')), owner, bits, fileId));
   const check = cipherRounds(fileKey, md5(PADDING, fileId));
-  return { fileKey, owner, user: Buffer.concat([check, randomBytes(16)]) };
+  return {
+    algorithm: 'aes-128',
+    fileId,
+    entries: { O: owner, U: Buffer.concat([check, randomBytes(16)]), P: PERMISSIONS },
+    cipher: (objectNumber) => withIv('aes-128-cbc', objectKey(fileKey, objectNumber)),
+  };
 }
 
 const md5 = (...parts: Buffer[]): Buffer => createHash('md5').update(Buffer.concat(parts)).digest();
@@ -128,74 +156,9 @@ function cipherRounds(key: Buffer, text: Buffer): Buffer {
   let out = text;
   for (let round = 0; round < CIPHER_ROUNDS; round += 1) {
     const roundKey = key.map((octet) => octet ^ round);
-    const rc4 = legacyCipherOf({ oid: OID.rc4, parameters: null })!;
-    out = Buffer.from(rc4.decipher(roundKey).update(out));
+    out = Buffer.from(rc4(roundKey).update(out));
   }
   return out;
-}
-
-export type PdfAlgorithm = 'aes-256' | 'aes-128';
-
-/** ISO 32000-2 §7.6.4.3.3: readers ignore any further bytes. */
-const PASSWORD_BYTES_MAX = 127;
-/** ISO 32000-1 §7.6.3.3: with AES-128, readers ignore any further bytes. */
-const OLD_PASSWORD_BYTES_MAX = 32;
-const IV_BYTES = 16;
-/** ISO 32000-2 table 22: print (3, 12), copy (5), read aloud (10); reserved bits as they must be. */
-const PERMISSIONS = -1324;
-
-/** `not-latin`: revision 4 cannot encode the password. The first three come from SASLprep (RFC 4013). */
-export type SecurityRefusal = 'empty' | 'prohibited' | 'mixed-direction' | 'too-long' | 'not-latin';
-
-export interface PdfSecurity {
-  readonly algorithm: PdfAlgorithm;
-  readonly fileId: Buffer;
-  /** The variable entries of the encryption dictionary. */
-  readonly entries: Readonly<Record<string, Buffer | number>>;
-  /** A cipher for an object's stream, and the initialisation vector to write before its output. */
-  cipher(objectNumber: number): { readonly iv: Buffer; readonly cipher: Cipheriv };
-}
-
-export function pdfSecurity(
-  algorithm: PdfAlgorithm,
-  password: string,
-): PdfSecurity | { readonly refused: SecurityRefusal } {
-  const prepared = saslPrep(password);
-  if ('refused' in prepared) return prepared;
-  return algorithm === 'aes-256' ? aes256Security(prepared.text) : aes128Security(prepared.text);
-}
-
-function aes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
-  const octets = Buffer.from(password, 'utf8');
-  if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
-  const keys = makeRevision6(octets, PERMISSIONS);
-  return {
-    algorithm: 'aes-256',
-    fileId: randomBytes(16),
-    entries: {
-      O: keys.owner,
-      U: keys.user,
-      OE: keys.ownerKey,
-      UE: keys.userKey,
-      Perms: keys.permissions,
-      P: PERMISSIONS,
-    },
-    cipher: () => withIv('aes-256-cbc', keys.fileKey),
-  };
-}
-
-function aes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
-  // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
-  if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
-  if (password.length > OLD_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
-  const fileId = randomBytes(16);
-  const keys = makeRevision4(Buffer.from(password, 'latin1'), PERMISSIONS, fileId);
-  return {
-    algorithm: 'aes-128',
-    fileId,
-    entries: { O: keys.owner, U: keys.user, P: PERMISSIONS },
-    cipher: (objectNumber) => withIv('aes-128-cbc', objectKey(keys.fileKey, objectNumber)),
-  };
 }
 
 /** ISO 32000-1 §7.6.2, algorithm 1: generation is always 0. */

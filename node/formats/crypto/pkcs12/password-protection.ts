@@ -6,7 +6,7 @@ import { type AlgorithmIdentifier, readAlgorithm } from '#node/formats/crypto/as
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { legacyCipherOf } from '#node/formats/crypto/cms/legacy-cipher.ts';
+import { rc4 } from '#node/formats/crypto/cms/legacy-cipher.ts';
 import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
 import type { PasswordForm } from './password-encodings.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
@@ -45,8 +45,6 @@ const PRFS: Readonly<Record<string, string>> = {
   [OID.hmacWithSha512]: 'sha512',
 };
 
-const rc4 = () => legacyCipherOf({ oid: OID.rc4, parameters: null })!;
-
 /** Throws Pkcs12Error: `wrong-password` for invalid padding, `unsupported` for other schemes. */
 export function decryptWithPassword(
   { oid, parameters }: AlgorithmIdentifier,
@@ -62,7 +60,7 @@ export function decryptWithPassword(
   const derive = (purpose: 1 | 2, length: number): Buffer =>
     pkcs12Kdf({ hash: 'sha1', purpose, password: bmpPassword(password.text), salt, iterations, length });
   const key = derive(KDF_PURPOSE.key, old.keyBytes);
-  if (old.cipher === 'rc4') return Buffer.from(rc4().decipher(key).update(ciphertext));
+  if (old.cipher === 'rc4') return Buffer.from(rc4(key).update(ciphertext));
   const iv = derive(KDF_PURPOSE.iv, 8);
   if (old.cipher === 'rc2') return unpadded(() => decryptRc2(key, iv, ciphertext));
   const threeKeys = key.length === 24 ? key : Buffer.concat([key, key.subarray(0, 8)]);

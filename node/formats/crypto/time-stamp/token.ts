@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -41,7 +41,7 @@ export function readTimeStamp(token: Uint8Array, stampedData: Uint8Array): TimeS
   });
   const certificate = report.signers[0]?.certificate ?? null;
   if (report.problem !== null || report.contentType !== OID.tstInfo || certificate === null) return null;
-  const info = bytes > INFO_BYTES_MAX ? null : readInfo(Buffer.concat(pieces));
+  const info = bytes > INFO_BYTES_MAX ? null : readOrNull(() => readInfo(Buffer.concat(pieces)));
   if (info === null) return null;
   const { hashOid, hash, ...rest } = info;
   const digest = digestOf(hashOid);
@@ -56,21 +56,16 @@ interface Info extends Pick<TimeStamp, 'atMs' | 'policy' | 'nonce'> {
 }
 
 function readInfo(der: Uint8Array): Info | null {
-  try {
-    const fields = readBer(der, TAG.sequence).children();
-    if (fields.number() !== 1) return null;
-    const policy = fields.oid();
-    const imprint = fields.sequence();
-    const hashOid = readAlgorithm(imprint).oid;
-    const hash = imprint.octets();
-    fields.next(TAG.integer); // Serial number
-    const atMs = fields.next(TAG.generalizedTime).time();
-    fields.optional(TAG.sequence); // Accuracy
-    fields.optional(TAG.boolean); // Ordering
-    const nonce = fields.optional(TAG.integer)?.integer() ?? null;
-    return { hashOid, hash, policy, atMs, nonce };
-  } catch (error) {
-    if (error instanceof Asn1Error) return null;
-    throw error;
-  }
+  const fields = readBer(der, TAG.sequence).children();
+  if (fields.number() !== 1) return null;
+  const policy = fields.oid();
+  const imprint = fields.sequence();
+  const hashOid = readAlgorithm(imprint).oid;
+  const hash = imprint.octets();
+  fields.next(TAG.integer); // Serial number
+  const atMs = fields.next(TAG.generalizedTime).time();
+  fields.optional(TAG.sequence); // Accuracy
+  fields.optional(TAG.boolean); // Ordering
+  const nonce = fields.optional(TAG.integer)?.integer() ?? null;
+  return { hashOid, hash, policy, atMs, nonce };
 }

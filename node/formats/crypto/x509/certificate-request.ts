@@ -10,7 +10,6 @@ import {
   sequence,
   set,
   setOf,
-  utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { SignatureScheme, Signer } from '../key-operations/port.ts';
@@ -22,22 +21,15 @@ export interface CertificateRequest {
   readonly publicKey: Uint8Array;
   /** As `extension()` writes them; RFC 2985 §5.4.2. */
   readonly extensions: readonly DerNode[];
-  /** Binds the request to a TLS connection (RFC 7030 §3.5), or is a password issued by the CA. */
-  readonly challengePassword?: string | undefined;
 }
 
 /** Returns DER. */
 export async function writeCertificateRequest(
-  { subject, publicKey, extensions, challengePassword }: CertificateRequest,
+  { subject, publicKey, extensions }: CertificateRequest,
   scheme: SignatureScheme,
   sign: Signer,
 ): Promise<Uint8Array> {
-  const attributes = [
-    sequence(oid(OID.extensionRequest), set(sequence(...extensions))),
-    ...(challengePassword === undefined
-      ? []
-      : [sequence(oid(OID.challengePassword), set(utf8String(challengePassword)))]),
-  ];
+  const attributes = [sequence(oid(OID.extensionRequest), set(sequence(...extensions)))];
   const content = encodeDer(sequence(integer(0), subject, publicKey, implicit(0, setOf(attributes))));
   const signature = await sign(scheme, content);
   return encodeDer(sequence(content, writeSignatureAlgorithm(scheme), bitString(signature)));

@@ -135,6 +135,13 @@ export function serialText(octets: Uint8Array): string {
   return hex.length > 2 && hex.startsWith('00') ? hex.slice(2) : hex;
 }
 
+/** The public key's BIT STRING without tag, length and unused bits, from which key identifiers are computed. */
+export function keyBitsOf(spki: Uint8Array): Uint8Array {
+  const fields = readBer(spki).children();
+  fields.next();
+  return fields.bits().bytes;
+}
+
 function importPublicKey(spki: Uint8Array): KeyObject | null {
   try {
     return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });

@@ -268,7 +268,7 @@ export class Crl {
 
   find(certificate: Pick<X509Certificate, 'serialOctets' | 'issuer'>): CrlEntry | null {
     const { serialOctets, issuer } = certificate;
-    const key = indirectKey(issuer.key, octetsKey(serialOctets, 0, serialOctets.length));
+    const key = indirectKey(issuer.key, octetsKey(serialOctets));
     const at = this.#byIssuer ? this.#byIssuer.get(key) : this.#entries.find(serialOctets);
     if (at === undefined || at === null) return null;
     try {
@@ -281,8 +281,8 @@ export class Crl {
   }
 }
 
-const octetsKey = (octets: Uint8Array, start: number, end: number): string =>
-  Buffer.from(octets.buffer, octets.byteOffset + start, end - start).toString('latin1');
+const octetsKey = (octets: Uint8Array): string =>
+  Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('latin1');
 
 const indirectKey = (issuerKey: string, serial: string): string => `${issuerKey}\n${serial}`;
 
@@ -313,8 +313,7 @@ function indexByIssuer(
       if (!named) throw malformed('invalid certificate issuer');
       issuer = named.name.key;
     }
-    const octets = octetsKey(serial.content, 0, serial.content.length);
-    places.set(indirectKey(issuer, octets), entry.start);
+    places.set(indirectKey(issuer, octetsKey(serial.content)), entry.start);
   }
   return { places, hasUnknownCritical };
 }
@@ -354,7 +353,7 @@ function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
       found.authorityKeyId = fields.optionalContext(0)?.octets() ?? null;
     } else if (type === OID.issuingDistributionPoint) {
       found.scope = readScope(value);
-      found.scopeKey = octetsKey(value, 0, value.length);
+      found.scopeKey = octetsKey(value);
     } else if (type === OID.deltaCrlIndicator) found.deltaBase = readBer(value, TAG.integer).integer();
     else if (type === OID.freshestCrl) found.deltaUrls = pointUrls(value);
     // RFC 5280 §5.2: a CRL with an unknown critical extension covers no certificates.
@@ -367,10 +366,8 @@ function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
 function readScope(value: Uint8Array): CrlScope {
   const fields = readBer(value, TAG.sequence).children();
   const point = fields.optionalContext(0);
-  const flag = (tag: number): boolean => {
-    const found = fields.optionalContext(tag);
-    return found?.content.some((octet) => octet !== 0) ?? false;
-  };
+  const flag = (tag: number): boolean =>
+    fields.optionalContext(tag)?.content.some((octet) => octet !== 0) ?? false;
   const onlyUsers = flag(1);
   const onlyAuthorities = flag(2);
   const someReasons = fields.optionalContext(3);

@@ -1,5 +1,5 @@
 /** Reads, compares (RFC 5280 §7.1), formats and writes distinguished names (§4.1.2.4). */
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
   type DerNode,
@@ -85,12 +85,7 @@ function readAttribute(reader: BerCursor): NameAttribute {
 
 /** A non-string value becomes hex, which equals only itself. */
 function stringOrHex(value: BerElement): string {
-  try {
-    return value.text();
-  } catch (error) {
-    if (error instanceof Asn1Error) return `#${Buffer.from(value.raw).toString('hex')}`;
-    throw error;
-  }
+  return readOrNull(() => value.text()) ?? `#${Buffer.from(value.raw).toString('hex')}`;
 }
 
 /** RFC 5280 §7.1: case and the amount of white space do not matter, nor does the string type. */

@@ -4,32 +4,20 @@
  * The content is checked by `authority-profile.ts` before signing, and the signature is verified before the certificate
  * is returned.
  */
-import { createPublicKey } from 'node:crypto';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
-import {
-  boolean,
-  type DerNode,
-  integer,
-  octetString,
-  oid,
-  sequence,
-} from '#node/formats/crypto/asn1/der-writer.ts';
+import { boolean, type DerNode, integer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import { rootProfileViolations, subordinateProfileViolations } from './authority-profile.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
-  certificateContent,
   distributionPoint,
   extension,
   issueBelow,
   issuerAccess,
-  keyIdentifier,
-  schemeForKey,
-  signChecked,
+  issueSelfSigned,
+  type KeyToCertify,
   usageBits,
-  validityFrom,
-  verified,
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 
@@ -40,14 +28,7 @@ export interface AuthorityName {
   readonly country: string;
 }
 
-export interface RootRequest extends AuthorityName {
-  /** SubjectPublicKeyInfo, DER. */
-  readonly publicKey: Uint8Array;
-  readonly validityDays: number;
-  readonly atMs: number;
-}
-
-export interface SubordinateRequest extends RootRequest {
+export interface SubordinateRequest extends AuthorityName, KeyToCertify {
   readonly issuer: X509Certificate;
   readonly purpose: AuthorityPurpose;
   /** The URLs of the issuer's CRL and certificate. */
@@ -56,31 +37,24 @@ export interface SubordinateRequest extends RootRequest {
 }
 
 /** Rejects with X509Error `profile-violation`. */
-export async function issueRoot(request: RootRequest, sign: Signer): Promise<X509Certificate> {
-  const { publicKey, validityDays, atMs } = request;
-  const name = nameOfAuthority(request);
-  const scheme = schemeForKey(createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }));
-  const validity = validityFrom(atMs, validityDays, Number.POSITIVE_INFINITY);
-  const extensions = [
-    extension(OID.basicConstraints, sequence(boolean(true)), 'critical'),
-    extension(OID.keyUsage, usageBits('keyCertSign', 'cRLSign'), 'critical'),
-    extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
-  ];
-  const tbs = certificateContent({ issuer: name, subject: name, validity, publicKey, extensions, scheme });
-  const root = await signChecked(tbs, scheme, sign, rootProfileViolations);
-  return verified(root, root);
+export async function issueRoot(
+  request: AuthorityName & KeyToCertify,
+  sign: Signer,
+): Promise<X509Certificate> {
+  const content = { ...request, subject: nameOfAuthority(request) };
+  return issueSelfSigned(content, sequence(boolean(true)), sign, rootProfileViolations);
 }
 
 /** Rejects with X509Error `profile-violation`. */
 export async function issueSubordinate(request: SubordinateRequest, sign: Signer): Promise<X509Certificate> {
-  const { issuer, purpose, publicKey, validityDays, atMs, crlUrl, issuerUrl } = request;
+  const { issuer, purpose, crlUrl, issuerUrl } = request;
   const extensions = [
     ...subordinateExtensions(purpose),
     extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
     ...issuerAccess({ issuerUrl }),
   ];
-  const parts = { subject: nameOfAuthority(request), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (draft) => subordinateProfileViolations(draft, issuer, purpose));
+  const content = { ...request, subject: nameOfAuthority(request), extensions };
+  return issueBelow(issuer, content, sign, (draft) => subordinateProfileViolations(draft, issuer, purpose));
 }
 
 /** Restricts a CA to its purpose, with a path length of zero. */

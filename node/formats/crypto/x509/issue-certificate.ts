@@ -17,7 +17,14 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
+import {
+  distributionPoint,
+  extension,
+  issueBelow,
+  issuerAccess,
+  type KeyToCertify,
+  usageBits,
+} from './certificate-content.ts';
 import { type NameAttribute, writeName } from './distinguished-name.ts';
 import type { KeyUsageBit } from './extensions.ts';
 import { mailProfileViolations } from './mail-profile.ts';
@@ -32,17 +39,14 @@ export interface CertifiedOrganization {
   readonly country: string;
 }
 
-export interface MailCertificateRequest {
+export interface MailCertificateRequest extends KeyToCertify {
   readonly issuer: X509Certificate;
   /** Canonical. */
   readonly address: string;
   /** The holder's other addresses. */
   readonly alsoNamed?: readonly string[];
-  readonly publicKey: Uint8Array;
   readonly usage: 'sign' | 'encrypt' | 'both';
   readonly organization?: CertifiedOrganization | undefined;
-  readonly validityDays: number;
-  readonly atMs: number;
   readonly crlUrl: string;
   /** The URL of the issuer's certificate; absent for a root, which is never fetched. */
   readonly issuerUrl?: string | undefined;
@@ -61,7 +65,7 @@ export async function issueMailCertificate(
   request: MailCertificateRequest,
   sign: Signer,
 ): Promise<X509Certificate> {
-  const { issuer, address, publicKey, usage, organization, validityDays, atMs, crlUrl } = request;
+  const { issuer, address, publicKey, usage, organization, atMs, crlUrl } = request;
   const names = [address, ...(request.alsoNamed ?? [])].map(mailboxName);
   // Without an organisation, the subject is just the address. An address too long for the common name is omitted.
   const name = [...organizationName(organization), ...commonNameOf(address)];
@@ -76,8 +80,8 @@ export async function issueMailCertificate(
     ...issuerAccess(request),
     ...(usage === 'sign' ? [] : [extension(OID.smimeCapabilities, CAPABILITIES)]),
   ];
-  const parts = { subject: writeName(name), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (draft) => mailProfileViolations(draft, issuer, atMs));
+  const content = { ...request, subject: writeName(name), extensions };
+  return issueBelow(issuer, content, sign, (draft) => mailProfileViolations(draft, issuer, atMs));
 }
 
 /** Key separation: each certificate allows only its own usage. */
@@ -98,8 +102,8 @@ function organizationName(organization?: CertifiedOrganization): NameAttribute[]
   ];
 }
 
-export function commonNameOf(address: string): NameAttribute[] {
-  return address.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value: address }] : [];
+export function commonNameOf(value: string): NameAttribute[] {
+  return value.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value }] : [];
 }
 
 /** rfc822Name, or SmtpUTF8Mailbox where the local part needs it (RFC 9598). */

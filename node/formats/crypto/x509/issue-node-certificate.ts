@@ -2,7 +2,6 @@
  * The cluster's internal CAs, and the certificates that they issue for gateways and etcd. They are unrelated to mail
  * and trusted only within the cluster.
  */
-import { createPublicKey } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   boolean,
@@ -18,47 +17,26 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
-  certificateContent,
   extension,
   issueBelow,
-  keyIdentifier,
-  schemeForKey,
-  signChecked,
+  issueSelfSigned,
+  type KeyToCertify,
   usageBits,
-  validityFrom,
-  verified,
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 
 const ORGANIZATION = { oid: OID.organizationName, value: 'Sealgate cluster' };
 
-export interface NodeAuthorityRequest {
-  readonly commonName: string;
-  /** SubjectPublicKeyInfo, DER. */
-  readonly publicKey: Uint8Array;
-  readonly validityDays: number;
-  readonly atMs: number;
-}
-
 /** Self-signed; can issue only end-entity certificates. */
 export async function issueNodeAuthority(
-  { commonName, publicKey, validityDays, atMs }: NodeAuthorityRequest,
+  { commonName, ...key }: KeyToCertify & { readonly commonName: string },
   sign: Signer,
 ): Promise<X509Certificate> {
-  const name = writeName([ORGANIZATION, { oid: OID.commonName, value: commonName }]);
-  const scheme = schemeForKey(createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }));
-  const validity = validityFrom(atMs, validityDays, Number.POSITIVE_INFINITY);
-  const extensions = [
-    extension(OID.basicConstraints, sequence(boolean(true), integer(0)), 'critical'),
-    extension(OID.keyUsage, usageBits('keyCertSign', 'cRLSign'), 'critical'),
-    extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
-  ];
-  const tbs = certificateContent({ issuer: name, subject: name, validity, publicKey, extensions, scheme });
-  const root = await signChecked(tbs, scheme, sign, () => []);
-  return verified(root, root);
+  const subject = writeName([ORGANIZATION, { oid: OID.commonName, value: commonName }]);
+  return issueSelfSigned({ ...key, subject }, sequence(boolean(true), integer(0)), sign, () => []);
 }
 
-export interface NodeCertificateRequest {
+export interface NodeCertificateRequest extends KeyToCertify {
   readonly issuer: X509Certificate;
   /** The etcd user name. Null for server certificates, which would otherwise gain that user's privileges. */
   readonly commonName: string | null;
@@ -66,16 +44,13 @@ export interface NodeCertificateRequest {
   readonly hosts: readonly string[];
   readonly uris: readonly string[];
   readonly usages: readonly ('server' | 'client')[];
-  readonly publicKey: Uint8Array;
-  readonly validityDays: number;
-  readonly atMs: number;
 }
 
 export async function issueNodeCertificate(
   request: NodeCertificateRequest,
   sign: Signer,
 ): Promise<X509Certificate> {
-  const { issuer, commonName, hosts, uris, usages, publicKey, validityDays, atMs } = request;
+  const { issuer, commonName, hosts, uris, usages } = request;
   const names = [...hosts.map(hostName), ...uris.map((uri) => implicit(6, ia5String(uri)))];
   const purposes = usages.map((usage) => oid(usage === 'server' ? OID.serverAuth : OID.clientAuth));
   const extensions = [
@@ -86,7 +61,7 @@ export async function issueNodeCertificate(
   ];
   const named = commonName === null ? [] : [{ oid: OID.commonName, value: commonName }];
   const subject = writeName([ORGANIZATION, ...named]);
-  return issueBelow(issuer, { subject, publicKey, validityDays, atMs, extensions }, sign, () => []);
+  return issueBelow(issuer, { ...request, subject, extensions }, sign, () => []);
 }
 
 /** RFC 5280 §4.2.1.6: dNSName [2] or iPAddress [7]. */

@@ -10,19 +10,16 @@ import { nothing, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts'
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extension, issueBelow, usageBits } from './certificate-content.ts';
+import { extension, issueBelow, type KeyToCertify, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
+import { violated } from './profile-rules.ts';
 
 const VALIDITY_DAYS_MAX = 45; // How long a stolen key could hide revocations.
 
-export interface ResponderCertificateRequest {
+export interface ResponderCertificateRequest extends KeyToCertify {
   readonly issuer: X509Certificate;
   /** For display only. */
   readonly commonName: string;
-  /** SubjectPublicKeyInfo, DER. */
-  readonly publicKey: Uint8Array;
-  readonly validityDays: number;
-  readonly atMs: number;
 }
 
 /** Rejects with X509Error `profile-violation`. */
@@ -30,7 +27,7 @@ export async function issueResponderCertificate(
   request: ResponderCertificateRequest,
   sign: Signer,
 ): Promise<X509Certificate> {
-  const { issuer, commonName, publicKey, validityDays, atMs } = request;
+  const { issuer, commonName } = request;
   const extensions = [
     extension(OID.basicConstraints, sequence(), 'critical'),
     extension(OID.keyUsage, usageBits('digitalSignature'), 'critical'),
@@ -38,17 +35,15 @@ export async function issueResponderCertificate(
     extension(OID.ocspNoCheck, nothing()),
   ];
   const subject = writeName([{ oid: OID.commonName, value: commonName }]);
-  const parts = { subject, publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, responderProfileViolations);
+  return issueBelow(issuer, { ...request, subject, extensions }, sign, responderProfileViolations);
 }
 
 function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X509Certificate): string[] {
-  const rules: [boolean, string][] = [
+  return violated([
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'a responder must not be a CA'],
     [extensions.extendedKeyUsage?.join() === OID.ocspSigning, 'not restricted to OCSP signing'],
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
     [extensions.ocspNoCheck, 'no OCSP no-check extension'],
-  ];
-  return rules.filter(([isMet]) => !isMet).map(([, text]) => text);
+  ]);
 }

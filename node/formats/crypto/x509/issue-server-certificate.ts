@@ -10,21 +10,25 @@ import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/de
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
+import {
+  distributionPoint,
+  extension,
+  issueBelow,
+  issuerAccess,
+  type KeyToCertify,
+  usageBits,
+} from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
+import { commonNameOf } from './issue-certificate.ts';
+import { violated } from './profile-rules.ts';
 import { X509Error } from './x509-error.ts';
 
 const VALIDITY_DAYS_MAX = 398; // The limit that browsers and mail servers apply to public CAs.
-const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 
-export interface ServerCertificateRequest {
+export interface ServerCertificateRequest extends KeyToCertify {
   readonly issuer: X509Certificate;
   /** Fully qualified, ASCII. */
   readonly hostname: string;
-  /** SubjectPublicKeyInfo, DER. */
-  readonly publicKey: Uint8Array;
-  readonly validityDays: number;
-  readonly atMs: number;
   readonly crlUrl: string;
   readonly issuerUrl?: string | undefined;
   /** Issue a client certificate for a device instead of a server certificate. */
@@ -44,7 +48,7 @@ export async function issueServerCertificate(
   request: ServerCertificateRequest,
   sign: Signer,
 ): Promise<X509Certificate> {
-  const { issuer, hostname, publicKey, validityDays, atMs, crlUrl, issuerUrl } = request;
+  const { issuer, hostname, crlUrl, issuerUrl } = request;
   const use = request.isForClient ? OID.clientAuth : OID.serverAuth;
   if (!isHostName(hostname)) throw new X509Error('profile-violation', 'not a host name');
   const extensions = [
@@ -55,22 +59,19 @@ export async function issueServerCertificate(
     extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
     ...issuerAccess({ issuerUrl }),
   ];
-  const named =
-    hostname.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value: hostname }] : [];
-  const parts = { subject: writeName(named), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (certificate) => tlsProfileViolations(certificate, use));
+  const content = { ...request, subject: writeName(commonNameOf(hostname)), extensions };
+  return issueBelow(issuer, content, sign, (certificate) => tlsProfileViolations(certificate, use));
 }
 
 function tlsProfileViolations(
   { notBeforeMs, notAfterMs, extensions }: X509Certificate,
   use: string,
 ): string[] {
-  const rules: [boolean, string][] = [
+  return violated([
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'it must not be a CA'],
     [extensions.extendedKeyUsage?.join() === use, 'for another use'],
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
     [extensions.unknownCritical.length === 0, 'an unknown critical extension'],
-  ];
-  return rules.filter(([isMet]) => !isMet).map(([, text]) => text);
+  ]);
 }

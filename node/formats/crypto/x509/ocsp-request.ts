@@ -14,7 +14,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { reading, type X509Certificate } from './certificate.ts';
+import { keyBitsOf, reading, type X509Certificate } from './certificate.ts';
 import { extensionsIn } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 
@@ -94,15 +94,8 @@ export function certificateIdOf(
   hash: IdHash = 'sha1',
 ): CertificateId {
   const hashOf = (octets: Uint8Array): Buffer => createHash(hash).update(octets).digest();
-  const issuerKey = hashOf(keyBitsOf(issuer));
+  const issuerKey = hashOf(keyBitsOf(issuer.spki));
   return { hash, issuerName: hashOf(certificate.issuer.der), issuerKey, serial: certificate.serialOctets };
-}
-
-/** The input of a KeyHash: the public key's BIT STRING without tag, length and unused bits. */
-export function keyBitsOf({ spki }: X509Certificate): Uint8Array {
-  const fields = readBer(spki).children();
-  fields.next();
-  return fields.bits().bytes;
 }
 
 export function writeCertificateId({ hash, issuerName, issuerKey, serial }: CertificateId): DerNode {

@@ -17,10 +17,10 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { X509Certificate } from './certificate.ts';
-import { schemeFor } from './certificate-content.ts';
+import { keyBitsOf, type X509Certificate } from './certificate.ts';
+import { extension, schemeFor } from './certificate-content.ts';
 import { reasonNumber } from './crl.ts';
-import { type CertificateId, keyBitsOf, writeCertificateId } from './ocsp-request.ts';
+import { type CertificateId, writeCertificateId } from './ocsp-request.ts';
 import type { OcspCertStatus } from './ocsp-response.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 
@@ -56,14 +56,12 @@ export function writeOcspResponse(
       generalizedTime(thisUpdateMs),
       explicit(0, generalizedTime(nextUpdateMs)),
     );
-  const nonceExtension = (value: Uint8Array): DerNode =>
-    sequence(oid(OID.ocspNonce), octetString(encodeDer(octetString(value))));
   const data = encodeDer(
     sequence(
-      explicit(2, octetString(createHash('sha1').update(keyBitsOf(certificate)).digest())),
+      explicit(2, octetString(createHash('sha1').update(keyBitsOf(certificate.spki)).digest())),
       generalizedTime(thisUpdateMs),
       sequence(...statements.map(single)),
-      ...(nonce ? [explicit(1, sequence(nonceExtension(nonce)))] : []),
+      ...(nonce ? [explicit(1, sequence(extension(OID.ocspNonce, octetString(nonce))))] : []),
     ),
   );
   const scheme = schemeFor(certificate);

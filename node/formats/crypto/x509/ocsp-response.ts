@@ -5,13 +5,13 @@ import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts
 import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { readCertificate, reading, type X509Certificate } from './certificate.ts';
+import { keyBitsOf, readCertificate, reading, type X509Certificate } from './certificate.ts';
 import { reasonOf } from './crl.ts';
 import { readName } from './distinguished-name.ts';
 import { extensionsIn } from './extensions.ts';
-import { type CertificateId, isSameId, keyBitsOf, readCertificateId } from './ocsp-request.ts';
+import { type CertificateId, isSameId, readCertificateId } from './ocsp-request.ts';
 import type { Revocation } from './revocation.ts';
-import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
+import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 import { malformed } from './x509-error.ts';
 
 /** By number (§4.2.1). */
@@ -74,18 +74,12 @@ function readBasic(fields: BerCursor): OcspResponse {
     certificates.push(readCertificate(Uint8Array.from(sent.next(TAG.sequence).raw)));
     if (certificates.length > CERTIFICATES_MAX) throw malformed('too many certificates');
   }
-  return { ...readData(data.children()), certificates, ...signatureOf(algorithm, data.raw, signature) };
-}
-
-function signatureOf(
-  algorithm: SignatureAlgorithm,
-  data: Uint8Array,
-  signature: Uint8Array,
-): Pick<OcspResponse, 'isWeaklySigned' | 'isSignedBy'> {
   return {
+    ...readData(data.children()),
+    certificates,
     isWeaklySigned: algorithm.weak,
     isSignedBy: ({ publicKey }) =>
-      publicKey !== null && verifySignature(algorithm, publicKey, data, signature),
+      publicKey !== null && verifySignature(algorithm, publicKey, data.raw, signature),
   };
 }
 
@@ -217,5 +211,5 @@ function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs:
 
 function isNamed({ responder }: OcspResponse, signer: X509Certificate): boolean {
   if ('name' in responder) return responder.name === signer.subject.key;
-  return Buffer.compare(createHash('sha1').update(keyBitsOf(signer)).digest(), responder.key) === 0;
+  return Buffer.compare(createHash('sha1').update(keyBitsOf(signer.spki)).digest(), responder.key) === 0;
 }

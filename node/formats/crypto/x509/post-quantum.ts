@@ -1,5 +1,5 @@
 /** Detects post-quantum keys, which only recent clients support (RFC 9881, RFC 9935). */
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 
@@ -9,10 +9,5 @@ const POST_QUANTUM: ReadonlySet<string> = new Set([
 ]);
 
 export function isPostQuantum(spki: Uint8Array): boolean {
-  try {
-    return POST_QUANTUM.has(readBer(spki).children().sequence().oid());
-  } catch (error) {
-    if (error instanceof Asn1Error) return false;
-    throw error;
-  }
+  return POST_QUANTUM.has(readOrNull(() => readBer(spki).children().sequence().oid()) ?? '');
 }

@@ -4,7 +4,7 @@ import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-id
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer, explicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { OUR_CAPABILITIES, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
+import { capabilitiesToAnnounce, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
 import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { PROFILE_CAPABILITIES } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
@@ -47,11 +47,14 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('reads our own list as an external user would', () => {
-    assert.deepEqual(chosen(readCapabilities(readBer(OUR_CAPABILITIES))), ['aes-256-gcm', 'rsa-oaep-sha1']);
+    assert.deepEqual(chosen(readCapabilities(readBer(capabilitiesToAnnounce()))), [
+      'aes-256-gcm',
+      'rsa-oaep-sha1',
+    ]);
   });
 
   it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
-    const ours = readCapabilities(readBer(OUR_CAPABILITIES));
+    const ours = readCapabilities(readBer(capabilitiesToAnnounce()));
     assert.equal(readPostQuantum([ours]), true);
     assert.equal(readPostQuantum([ours, null]), false);
     assert.equal(readPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);
