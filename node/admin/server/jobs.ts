@@ -6,7 +6,7 @@ import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts'
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { publishDue } from '#node/admin/features/policy/rules/policy-service.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
-import { applianceKeeper, rollbackRecorder } from '#node/admin/features/system/network/network-service.ts';
+import { applianceDaemon, rollbackRecorder } from '#node/admin/features/system/network/network-service.ts';
 import { renewDue } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
@@ -27,7 +27,7 @@ export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'poll'>): J
   const leader = (job: string) => () => cluster.leads(job);
   return [
     { name: 'record system actions', ...PROMPTLY, run: () => recordPendingActions(deps) },
-    { name: 'record network rollbacks', ...PROMPTLY, run: rollbackRecorder(deps, applianceKeeper()) },
+    { name: 'record network rollbacks', ...PROMPTLY, run: rollbackRecorder(deps, applianceDaemon()) },
     { name: 'renew ACME certificates', ...PROMPTLY, run: (signal) => renewDue(deps, signal) },
     { name: 'continue the upgrade', ...PROMPTLY, run: upgrades.poll },
     {

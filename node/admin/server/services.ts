@@ -7,7 +7,7 @@
 
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
+import { breakGlassAlerts } from '#node/admin/features/access/operators/break-glass.ts';
 import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import type { SessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
@@ -15,7 +15,7 @@ import { organisationsService } from '#node/admin/features/access/organisations/
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import {
-  checkpointStampAlarms,
+  checkpointStampAlerts,
   checkpointStampsService,
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
@@ -25,13 +25,11 @@ import type { PastService } from '#node/admin/features/audit/log/past-types.ts';
 import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
 import { cloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import { cloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
-import { cloudTests } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { mailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import { clusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
+import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -65,11 +63,11 @@ import { clusterService } from '#node/admin/features/system/cluster/cluster-serv
 import { systemAlerts } from '#node/admin/features/system/host/system-alerts.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import {
-  applianceKeeper,
-  networkAlarms,
+  applianceDaemon,
+  networkAlerts,
   networkService,
 } from '#node/admin/features/system/network/network-service.ts';
-import { renewalAlarms } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
+import { renewalAlerts } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import { serverCertificatesService } from '#node/admin/features/system/server-certificates/server-certificates-service.ts';
 import { settingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
@@ -106,8 +104,7 @@ type FeatureServices = ReturnType<typeof featureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
-  readonly nowMs: () => number;
-  readonly alarmWatch: AlertMonitor;
+  readonly alertMonitor: AlertMonitor;
   readonly cluster: ReturnType<typeof clusterClient>;
   readonly others: ReturnType<typeof othersClient>;
   readonly fetch: ReturnType<typeof fetchClient>;
@@ -116,7 +113,7 @@ export interface ServerDeps extends ServiceDeps {
   readonly journal: ReturnType<typeof openJournal>;
   readonly backups: BackupRunner;
   readonly reader: ReturnType<typeof recordReader>;
-  readonly askTraces: ReturnType<typeof gatewayQuerier>;
+  readonly queryGateways: QueryGateways;
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readings: ReturnType<typeof readings>;
 }
@@ -136,30 +133,33 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
     ...built.services,
     disclose: (disclosure, by) => recordDisclosure(deps, disclosure, by),
   };
-  return { ...built, services, within: scopedServices({ services }, deps, deps.askTraces) };
+  return { ...built, services, within: scopedServices(services, deps, deps.queryGateways) };
 }
 
 function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
-  const { settings, ledger, keys, models, nowMs, fetch, validate, askTraces, queue } = deps;
+  const { settings, ledger, keys, models, nowMs, fetch, validate, queryGateways, queue } = deps;
   const validator = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const people = createDirectoryCache({ models, fetch, keys, nowMs });
   const dryRunner = dryRuns(dryRunLookups(deps, validator, people), settings.hostname, nowMs);
-  const trace = clusterTraces(askTraces);
+  const trace = clusterTraces(queryGateways);
   const applier = settingsApplier(deps);
-  const cloud = cloudService(deps, cloudTests(deps, askTraces));
-  const alarmSources: AlertSources = {
+  const operators = operatorsService(deps);
+  const users = usersService(deps);
+  const policy = policyService(deps, dryRunner);
+  const cloud = cloudService(deps, queryGateways);
+  const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).
-    checkpointStamps: checkpointStampAlarms(models),
+    checkpointStamps: checkpointStampAlerts(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
-    signIn: breakGlassAlarms(deps),
+    signIn: breakGlassAlerts(deps),
     system: systemAlerts(deps),
-    serverCertificates: renewalAlarms(deps),
-    network: networkAlarms(applianceKeeper()),
+    serverCertificates: renewalAlerts(deps),
+    network: networkAlerts(applianceDaemon()),
     upgrade: upgradeAlerts(models),
   };
-  const status = statusService(deps, alarmSources);
+  const status = statusService(deps, alertSources);
   const upgrading = upgrades(deps, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));
   const services = {
     status,
@@ -168,18 +168,18 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     imports: importsService(deps),
     approvals: approvalsService(deps, access),
     keySearch: keySearchService(deps),
-    authorities: authoritiesService({ ...deps, authority, askGateways: askTraces }),
+    authorities: authoritiesService({ ...deps, authority }),
     issuance: issuanceService(deps),
     issuers: issuersService(deps),
-    people: usersService(deps),
+    people: users,
     directory: directoryService({ ...deps, people }),
     directories: directoriesService(deps),
     deputies: delegatesService(deps),
     erasure: erasureService({ ...deps, authority }),
     logExport: logExportService(ledger, nowMs),
     checkpointStamps: checkpointStampsService(deps),
-    policy: policyService(deps, dryRunner),
-    decisions: decisionsService({ ...deps, ask: askTraces, traces: trace }),
+    policy,
+    decisions: decisionsService({ ...deps, traces: trace }),
     queue: guardedRelease({ ...queue, ...digestService(deps) }, deps),
     tlsOut: tlsOutService(deps),
     pdf: pdfService(deps),
@@ -189,27 +189,22 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     residentKeys: hsmKeysService(deps),
     timeStamps: timeStampsService({ ...deps, judge: validator }),
     backups: backupService(deps, () => status.status()),
-    system: systemService(deps, { status: () => status.status() }),
+    system: systemService(deps, status),
     serverCertificates: serverCertificatesService(deps),
-    network: networkService(deps, applianceKeeper()),
+    network: networkService(deps, applianceDaemon()),
     dkim: dkimService(deps),
     connectionRules: connectionRulesService(deps),
-    signIn: signInService(withoutWaitingSessions(deps), operatorsService(deps)),
+    signIn: signInService(withoutWaitingSessions(deps), operators),
     settings: settingsService(deps, applier),
-    setup: setupService({
-      ...deps,
-      applier,
-      people: usersService(deps),
-      policy: policyService(deps, dryRunner),
-    }),
-    operators: operatorsService(deps),
+    setup: setupService({ ...deps, applier, people: users, policy }),
+    operators,
     roles: rolesService(deps),
     tokens: tokensService(deps),
     organisations: organisationsService(deps),
     audit: auditService(ledger, models),
     past,
     cloud,
-    cloudGuide: cloudGuideService({ ...deps, traces: trace, wordsOf: (name) => cloud.words({ name }) }),
+    cloudGuide: cloudGuideService({ ...deps, traces: trace, cloud }),
     devices: devicesService(deps),
     cluster: clusterService(deps),
     upgrade: upgrading.service,

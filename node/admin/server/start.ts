@@ -14,7 +14,7 @@ import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert
 import { alertsJob } from '#node/admin/features/monitoring/alerts/alerts-job.ts';
 import { localRecords } from '#node/admin/features/policy/records/local-records.ts';
 import { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
+import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -65,7 +65,7 @@ export const start: StartProcess = async (context) => {
       onError: (error) => log.error({ error: error.message }, 'trace not written'),
     }),
   );
-  const deps: ServiceDeps = { ...context, ledger, keys, models, feed };
+  const deps: ServiceDeps = { ...context, ledger, keys, models, feed, nowMs };
   const reader = shutdown.add(recordReader(layout));
   const traces = shutdown.add(
     await localTraces(
@@ -77,16 +77,16 @@ export const start: StartProcess = async (context) => {
     ),
   );
   const gateways = shutdown.add(otherGateways(cluster));
-  const askTraces = gatewayQuerier(traces, others, gateways);
+  const queryGateways = gatewayQuerier(traces, others, gateways);
   const quarantine = shutdown.add(quarantineClient(layout));
   const ownQueue = localQueue({ ...deps, journal, quarantine, traces });
   const queue = clusterQueue(ownQueue, gateways, others.waiting);
-  const mailDeps = { ...deps, gateways, others, nowMs };
+  const mailDeps = { ...deps, gateways, others };
   const alertMonitor = createAlertMonitor({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
-  const backups = backupRunner({ ...deps, nowMs });
-  const baseDeps = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: alertMonitor, backups };
+  const backups = new BackupRunner(deps);
+  const baseDeps = { ...deps, fetch, readings: readings(), alertMonitor, backups };
   const outbox = shutdown.add(sessionOutbox(baseDeps, outboxFile(layout)));
-  const sources = { ...baseDeps, outbox, cluster, others, validate, journal, reader, askTraces, queue };
+  const sources = { ...baseDeps, outbox, cluster, others, validate, journal, reader, queryGateways, queue };
   const { services, trace, upgrading, within } = shutdown.add(createServices(sources, ACCESS_RULES));
   shutdown.add(
     await serveTraces(

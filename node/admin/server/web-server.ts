@@ -5,7 +5,7 @@
 
 import type { Server as HttpsServer } from 'node:https';
 import { fileURLToPath } from 'node:url';
-import { fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
+import { type CreateFastifyContextOptions, fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
@@ -56,6 +56,8 @@ export interface WebDeps {
   readonly within: (organisation: string) => ServiceView;
 }
 
+type ApiDeps = Omit<WebDeps, 'signIn'> & Pick<AdminContext, 'signIn' | 'log'>;
+
 export interface WebServer {
   /** The admin UI's URL, with the port that was actually bound. */
   readonly url: string;
@@ -92,8 +94,16 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
   const page = newApp(https, trustedProxies);
   const cookies = cookieAuth(signIn, https !== null);
-  serveApi(page, cookies, signIn, context, deps);
-  serveTokenApi(page, cookies, signIn, context, deps);
+  const api = { ...deps, signIn, log };
+  serveApi(page, cookies, api);
+  serveRestApi(page, {
+    access: ACCESS_RULES,
+    services: deps.services,
+    log,
+    describe: async () => (await import('./describe-api.ts')).describeApi(),
+    isSignedIn: async (request) => (await cookies.callerOf(request)) !== null,
+    contextOf: (caller, request) => requestContext(api, caller, request),
+  });
   servePublications(page, '/crl/*', deps.publications);
   await serveAdminUi(page, deps.pageRoot ?? PAGE_ROOT, https !== null);
 
@@ -102,7 +112,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   page.addHook('preClose', async () => connections.end());
 
   const local = newApp(null, []);
-  serveApi(local, socketAuth(signIn), signIn, context, deps);
+  serveApi(local, socketAuth(signIn), api);
   await local.ready();
   const socket = await ownSocket(layout.webSocket, {
     onConnection: (connection) => local.server.emit('connection', connection),
@@ -150,13 +160,8 @@ function newApp(
   return https ? (fastify({ ...options, https }) as unknown as FastifyInstance) : fastify(options);
 }
 
-function serveApi(
-  app: FastifyInstance,
-  auth: RequestAuth,
-  signIn: SignIn,
-  { log }: ProcessContext,
-  { services, trace, flow, within }: WebDeps,
-): void {
+function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps): void {
+  const { services, flow, signIn, log } = deps;
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(securityHeaders(auth.tls, null));
   });
@@ -188,61 +193,39 @@ function serveApi(
       trpcOptions: {
         router: adminRouter,
         maxBatchSize: BATCH_CALLS_MAX,
-        createContext: async ({
-          req,
-          res,
-        }: {
-          req: FastifyRequest;
-          res: FastifyReply;
-        }): Promise<AdminContext> => {
-          const caller = await auth.callerOf(req);
-          const organisation = caller?.organisation ?? null;
-          return {
-            ...(organisation === null ? { services, trace } : within(organisation)),
-            access: ACCESS_RULES,
-            signIn,
-            log,
-            caller,
-            address: req.ip ?? 'local',
-            at: req.headers[AT_HEADER]?.toString(),
-            token: auth.tokenOf(req),
-            setToken: (token) => auth.setToken(res, token),
-          };
-        },
+        createContext: async ({ req, res }: CreateFastifyContextOptions): Promise<AdminContext> => ({
+          ...requestContext(deps, await auth.callerOf(req), req),
+          token: auth.tokenOf(req),
+          setToken: (token) => auth.setToken(res, token),
+        }),
         onError: ({ error, path }: { error: Error & { code?: string }; path: string | undefined }) => {
-          if (error.code === 'INTERNAL_SERVER_ERROR') {
-            log.error(
-              {
-                procedure: path,
-                error: error.message,
-                stack: error.cause instanceof Error ? error.cause.stack : undefined,
-              },
-              'fault',
-            );
-          }
+          if (error.code !== 'INTERNAL_SERVER_ERROR') return;
+          const stack = error.cause instanceof Error ? error.cause.stack : undefined;
+          log.error({ procedure: path, error: error.message, stack }, 'fault');
         },
       },
     });
   });
 }
 
-function serveTokenApi(
-  app: FastifyInstance,
-  auth: RequestAuth,
-  signIn: SignIn,
-  { log }: ProcessContext,
-  { services, trace, within }: WebDeps,
-): void {
-  serveRestApi(app, {
-    ...{ access: ACCESS_RULES, services, log },
-    describe: async () => (await import('./describe-api.ts')).describeApi(),
-    isSignedIn: async (request) => (await auth.callerOf(request)) !== null,
-    contextOf: (caller, { ip, headers }) => ({
-      ...(caller.organisation === null ? { services, trace } : within(caller.organisation)),
-      ...{ access: ACCESS_RULES, signIn, log, caller, address: ip, token: null, setToken: () => {} },
-      at: headers[AT_HEADER]?.toString(),
-    }),
-  });
+/** A request's context, without a session cookie. */
+function requestContext(
+  { services, trace, within, signIn, log }: ApiDeps,
+  caller: Caller | null,
+  request: FastifyRequest,
+): AdminContext {
+  const organisation = caller?.organisation ?? null;
+  return {
+    ...(organisation === null ? { services, trace } : within(organisation)),
+    access: ACCESS_RULES,
+    signIn,
+    log,
+    caller,
+    address: request.ip ?? 'local',
+    at: request.headers[AT_HEADER]?.toString(),
+    token: null,
+    setToken: () => {},
+  };
 }
 
 function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {

@@ -79,7 +79,7 @@ describe('the cluster page', () => {
   it('names the gateways that have a message, and one that does not respond', async () => {
     const spoolId = journals.receive[0]!.spoolId;
     const received = journals.receive[0] as unknown as NonNullable<MailParts['received']>;
-    web.state.askTraces = async (question) => {
+    web.state.queryGateways = async (question) => {
       const mails = [{ spoolId, parts: { ...NO_PARTS, received } }];
       const moments = question.ask === 'find' ? [momentOf({ ...NO_PARTS, received }, spoolId)] : [];
       const own = { of: null, moments: [], next: null, mails: [] };
@@ -99,7 +99,7 @@ describe('the cluster page', () => {
       await page.getByText('No response from gw-3').waitFor();
       await stage.check(name, NARROW);
     }
-    web.state.askTraces = null;
+    web.state.queryGateways = null;
   });
 
   it('creates a cluster, and a token that is shown once', async () => {

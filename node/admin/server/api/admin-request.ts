@@ -56,6 +56,12 @@ export const needsConfirmation = (): AdminRefusal =>
     'Confirm your identity (session.confirm, or sign in again), then repeat the call.',
   );
 
+export const onlyNow = (): AdminRefusal =>
+  new AdminRefusal(
+    'only-now',
+    'This information is not in the event log, so it is available for the present only.',
+  );
+
 export interface Page<T> {
   readonly rows: readonly T[];
   readonly total: number;

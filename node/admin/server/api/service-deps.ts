@@ -3,7 +3,7 @@
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -15,16 +15,13 @@ export interface ServiceDeps extends ProcessContext {
   readonly keys: KeysPort;
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
+  readonly nowMs: () => number;
   /** Set in a past view: its time, and the current read models. */
   readonly past?: { readonly atMs: number; readonly today: ReadModels };
 }
 
 /** The current time, or that of the past view. */
 export const clockOf = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
-
-export function metaOf(by: Actor): CommandMeta {
-  return { requestId: by.requestId, actor: by.actor, reason: by.reason, atMs: by.atMs };
-}
 
 /** Maps the deciders' refusals to the admin server's codes and a text for the operator. */
 const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
@@ -139,15 +136,19 @@ export function refusal(reason: string): AdminRefusal {
   return new AdminRefusal(code, message);
 }
 
+/** A command whose time defaults to the actor's. */
+export type Undated<C> = C extends unknown ? Omit<C, 'at'> & { readonly at?: number } : never;
+
 /** Executes a command and waits until the local read models reflect it. Rejects with AdminRefusal. */
 export async function perform<C, E extends { readonly type: string }, S, R extends string>(
   deps: ServiceDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
-  command: C,
+  command: Undated<C>,
   by: Actor,
 ): Promise<S> {
-  const done = await execute(deps.ledger, decider, stream, command, metaOf(by)).catch(throwRefusal);
+  const dated = { ...command, at: command.at ?? by.atMs } as C;
+  const done = await execute(deps.ledger, decider, stream, dated, by).catch(throwRefusal);
   if (done.kind === 'refused') throw refusal(done.refusal);
   await awaitReadModels(deps);
   return done.state;

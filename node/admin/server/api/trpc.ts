@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
-import { type Actor, AdminRefusal, needsConfirmation, type RefusalCode } from './admin-request.ts';
+import { type Actor, AdminRefusal, needsConfirmation, onlyNow, type RefusalCode } from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
 import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
 
@@ -70,16 +70,11 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
       ? new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' })
       : new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   }
-  if (ctx.caller?.mustChange && !path.startsWith('session.')) {
+  if ((ctx.caller?.mustChange || ctx.caller?.mustSetUpFactor) && !path.startsWith('session.')) {
+    const step = ctx.caller.mustChange ? 'set your own password' : 'set up two-factor authentication';
     throw new TRPCError({
       code: 'PRECONDITION_FAILED',
-      message: 'Sign in to the admin UI first and set your own password.',
-    });
-  }
-  if (ctx.caller?.mustSetUpFactor && !path.startsWith('session.')) {
-    throw new TRPCError({
-      code: 'PRECONDITION_FAILED',
-      message: 'Sign in to the admin UI first and set up two-factor authentication.',
+      message: `Sign in to the admin UI first and ${step}.`,
     });
   }
   // The CLI and API tokens have no session and are never asked to authenticate again.
@@ -95,11 +90,7 @@ const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
-  if (!meta?.past)
-    throw new AdminRefusal(
-      'only-now',
-      'This information is not in the event log, so it is available for the present only.',
-    );
+  if (!meta?.past) throw onlyNow();
   return ctx.services.past.visit(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );

@@ -14,11 +14,9 @@ import {
   apiRequestStream,
   type RequestOutcome,
 } from '#domain/admin/api-tokens/api-request.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { Problem, problemOf } from './problem.ts';
-import type { KeyedRequest } from './tokens-types.ts';
 
 const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes this long, so the gateway that started it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
@@ -29,7 +27,18 @@ const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
-type Deps = Pick<ServiceDeps, 'ledger' | 'log'> & { readonly nowMs: () => number };
+interface KeyedRequest {
+  /** The token and key as sent by the client. */
+  readonly token: string;
+  readonly key: string;
+  readonly actor: string;
+  readonly procedure: string;
+  /** From the procedure's declaration. */
+  readonly storesResponse?: true | undefined;
+  readonly input: unknown;
+}
+
+type Deps = Pick<ServiceDeps, 'ledger' | 'log' | 'nowMs'>;
 
 export function idempotent(
   deps: Deps,
@@ -47,7 +56,7 @@ export function idempotent(
         requestId: randomUUID(),
         atMs: command.at,
       });
-    const before = foldStream(apiRequestDecider, await ledger.readStream(stream).catch(throwRefusal));
+    const before = await loadState(ledger, apiRequestDecider, stream).catch(throwRefusal);
     if (before.begun !== null && before.begun.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
     const stored = cache.get(stream) ?? before.ended?.answer ?? null;
@@ -56,14 +65,8 @@ export function idempotent(
 
     const attempt = before.attempts + 1;
     const position = String((await ledger.head().catch(throwRefusal)).position);
-    const started = await record({
-      type: 'BeginApiRequest',
-      attempt,
-      procedure,
-      digest,
-      position,
-      at: nowMs(),
-    }).catch(throwRefusal);
+    const begin = { type: 'BeginApiRequest', attempt, procedure, digest, position, at: nowMs() } as const;
+    const started = await record(begin).catch(throwRefusal);
     if (started.kind === 'refused') throw inProgress();
     // The caller gets the outcome even if recording it fails. A retry then finds an unfinished attempt.
     const end = (outcome: RequestOutcome, response: string | null): Promise<unknown> =>
@@ -146,10 +149,7 @@ function opened(request: KeyedRequest, response: string): string {
 }
 
 /** Caches recent sealed responses, including those that must not be stored in the event log. */
-function responseCache(): {
-  get(stream: string): string | undefined;
-  keep(stream: string, response: string): void;
-} {
+function responseCache() {
   const responses = new Map<string, string>();
   let chars = 0;
   const forget = (stream: string): void => {
@@ -157,8 +157,8 @@ function responseCache(): {
     responses.delete(stream);
   };
   return {
-    get: (stream) => responses.get(stream),
-    keep(stream, response) {
+    get: (stream: string) => responses.get(stream),
+    keep(stream: string, response: string): void {
       responses.set(stream, response);
       chars += response.length;
       setTimeout(forget, CACHE_TTL_MS, stream).unref();

@@ -136,13 +136,8 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
 }
 
 /** JSON Schema has no regex flags, so a case-insensitive pattern would reject input that the gateway accepts. */
-function withoutFlaggedPattern({
-  zodSchema,
-  jsonSchema,
-}: {
-  zodSchema: z.core.$ZodType;
-  jsonSchema: Schema;
-}): void {
+function withoutFlaggedPattern(context: { zodSchema: z.core.$ZodType; jsonSchema: Schema }): void {
+  const { zodSchema, jsonSchema } = context;
   const patterns = (zodSchema._zod.def.checks ?? []).map(
     (check) => (check._zod.def as { pattern?: RegExp }).pattern,
   );

@@ -23,7 +23,7 @@ export interface RestDeps {
   describe(): Promise<object>;
   readonly services: AdminServices;
   readonly log: Log;
-  contextOf(caller: Caller, request: FastifyRequest): AdminContext | Promise<AdminContext>;
+  contextOf(caller: Caller, request: FastifyRequest): AdminContext;
   /** For the OpenAPI document, which the admin UI links to. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
@@ -86,7 +86,7 @@ async function callProcedure(
   const input = request.body ?? {};
   if (procedure.input === null && JSON.stringify(input) !== '{}')
     throw new Problem('invalid-input', `${procedure.name} takes no input.`);
-  const context = await deps.contextOf(caller, request);
+  const context = deps.contextOf(caller, request);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
   const header = request.headers['idempotency-key'];
   if (header === undefined || !procedure.changes) return { json: await run(), isReplay: false };
@@ -98,17 +98,9 @@ async function callProcedure(
   // Validate first, so that invalid input does not consume the key.
   const checked = await procedure.input?.safeParseAsync(input);
   if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
-  return deps.services.tokens.once(
-    {
-      token,
-      key,
-      actor: caller.actor,
-      procedure: procedure.name,
-      storesResponse: procedure.storesResponse,
-      input,
-    },
-    run,
-  );
+  const { name, storesResponse } = procedure;
+  const keyed = { token, key, actor: caller.actor, procedure: name, storesResponse, input };
+  return deps.services.tokens.once(keyed, run);
 }
 
 function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {

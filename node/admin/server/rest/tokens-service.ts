@@ -15,9 +15,11 @@ const ID_BYTES = 3; // Distinguishes a token from a later one with the same name
 
 const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
 
+type TokenRequest = Pick<TokenRow, 'scope' | 'organisation'> & { name: string; days: number };
+
 export type TokensService = ReturnType<typeof tokensService>;
 
-export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number }) {
+export function tokensService(deps: ServiceDeps) {
   const { apiTokens } = deps.models;
   return {
     /** Newest first. */
@@ -25,19 +27,14 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
       [...apiTokens.all()].reverse().map((token) => rowOf(token, deps.nowMs())),
     /** The token is returned only here and is never stored. */
     async make(
-      {
-        name,
-        scope,
-        days,
-        organisation,
-      }: { name: string; scope: readonly string[]; days: number; organisation: string | null },
+      { name, scope, days, organisation }: TokenRequest,
       by: Actor,
     ): Promise<{ readonly id: string; readonly token: string; readonly untilMs: number }> {
       const id = `${name}-${randomBytes(ID_BYTES).toString('hex')}`;
       const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
       const command = {
         type: 'MakeApiToken' as const,
-        ...{ tokenId: id, sha256: sha256Of(token), maker: by.actor, scope, days, at: by.atMs },
+        ...{ tokenId: id, sha256: sha256Of(token), maker: by.actor, scope, days },
         organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
       };
       const made = await perform(deps, apiTokenDecider, apiTokenStream(id), command, by);
@@ -45,7 +42,7 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
       return { id, token, untilMs: made.facts.until };
     },
     async revoke({ id }: { id: string }, by: Actor) {
-      await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
+      await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken' }, by);
     },
     /** Returns the token in any state, or null if it never existed. */
     async find(token: string): Promise<TokenRow | null> {

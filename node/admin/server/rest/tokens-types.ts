@@ -11,13 +11,3 @@ export interface TokenRow {
   readonly state: 'valid' | 'expired' | 'revoked' | 'maker-disabled';
 }
 
-export interface KeyedRequest {
-  /** The token and key as sent by the client. */
-  readonly token: string;
-  readonly key: string;
-  readonly actor: string;
-  readonly procedure: string;
-  /** From the procedure's declaration. */
-  readonly storesResponse?: true | undefined;
-  readonly input: unknown;
-}

@@ -54,7 +54,7 @@ const PAST_ROWS = 50; // Recent decisions only; the audit log has all of them.
 
 export type ApprovalsService = ReturnType<typeof approvalsService>;
 
-export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => number }, access: AccessRules) {
+export function approvalsService(deps: ServiceDeps, access: AccessRules) {
   const { approvals, operators, ownRoles } = deps.models;
   const countApprovers = (): Record<string, number> => {
     const all = [...operators.all()]

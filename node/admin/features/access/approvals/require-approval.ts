@@ -22,6 +22,7 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
+import { stepOf } from '#node/storage/ledger/execute.ts';
 
 export interface GuardedAction {
   readonly act: GuardedAct;
@@ -39,9 +40,8 @@ export async function withApproval<T>(
 ): Promise<T> {
   const approvalId = await requestApproval(deps, action, by);
   if (approvalId !== null) {
-    const command = { type: 'UseApproval' as const, by: by.actor, digest: digestOf(action), at: by.atMs };
-    const meta = { ...by, requestId: `${by.requestId}|approval` };
-    await perform(deps, approvalDecider, approvalStream(approvalId), command, meta);
+    const command = { type: 'UseApproval', by: by.actor, digest: digestOf(action) } as const;
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, stepOf(by, 'approval'));
   }
   return run();
 }
@@ -76,17 +76,8 @@ export async function requestApproval(
   if (approved) return approved.facts.approvalId;
   const approvalId = own[0]?.facts.approvalId ?? randomUUID();
   if (own.length === 0) {
-    const command = {
-      type: 'AskApproval',
-      approvalId,
-      act,
-      about,
-      digest,
-      by: by.actor,
-      at: by.atMs,
-    } as const;
-    const meta = { ...by, requestId: `${by.requestId}|ask` };
-    await perform(deps, approvalDecider, approvalStream(approvalId), command, meta);
+    const command = { type: 'AskApproval', approvalId, act, about, digest, by: by.actor } as const;
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, stepOf(by, 'ask'));
   }
   throw new AdminRefusal(
     'needs-consent',

@@ -51,6 +51,8 @@ export type AuthenticationFailure =
   /** Codes are not accepted at the moment because they cannot be marked as used. */
   | { readonly kind: 'no-codes-now' };
 
+type AuthenticationResult = Authenticated | AuthenticationFailure;
+
 export class Authenticator {
   readonly counts = { signedIn: 0, wrong: 0, wait: 0 };
   readonly #deps: SignInDeps;
@@ -67,20 +69,13 @@ export class Authenticator {
   }
 
   /** Checks all factors that the operator needs. */
-  async authenticate(
-    credentials: Credentials,
-    address: string,
-  ): Promise<Authenticated | AuthenticationFailure> {
+  async authenticate(credentials: Credentials, address: string): Promise<AuthenticationResult> {
     if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
     const first = await this.password(credentials.name ?? '', credentials.password, address);
     return first.kind === 'proven' ? this.secondStep(first, credentials, address) : first;
   }
 
-  async password(
-    name: string,
-    password: string,
-    address: string,
-  ): Promise<Authenticated | AuthenticationFailure> {
+  async password(name: string, password: string, address: string): Promise<AuthenticationResult> {
     const { models, nowMs } = this.#deps;
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
@@ -103,7 +98,7 @@ export class Authenticator {
     first: Authenticated,
     { code, passkey }: Credentials,
     address: string,
-  ): Promise<Authenticated | AuthenticationFailure> {
+  ): Promise<AuthenticationResult> {
     const { id } = first.account;
     const factors = this.#deps.models.signIn.credentialsOf(id);
     if (first.method === 'break-glass' || !hasFactor(factors)) return first;
@@ -137,10 +132,7 @@ export class Authenticator {
    * writable. In that case the app code is marked as used on this gateway only, which is too weak for a new session but
    * sufficient alongside an open one. Recovery codes are not accepted this way, because they would stay valid forever.
    */
-  async reauthenticate(
-    credentials: Credentials,
-    address: string,
-  ): Promise<Authenticated | AuthenticationFailure> {
+  async reauthenticate(credentials: Credentials, address: string): Promise<AuthenticationResult> {
     if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
     const first = await this.password(credentials.name ?? '', credentials.password, address);
     if (first.kind !== 'proven') return first;
@@ -166,10 +158,7 @@ export class Authenticator {
   }
 
   /** A passkey counts as two factors only if the authenticator verified a PIN or biometric. */
-  async #passkeyAlone(
-    { name, passkey }: Credentials,
-    address: string,
-  ): Promise<Authenticated | AuthenticationFailure> {
+  async #passkeyAlone({ name, passkey }: Credentials, address: string): Promise<AuthenticationResult> {
     const { signIn } = this.#deps.models;
     const claim = passkey && claimOfPasskey(passkey.told); // legacy name
     const id = claim?.isVerified

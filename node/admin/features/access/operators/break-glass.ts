@@ -64,7 +64,7 @@ export async function acknowledge(deps: SessionDeps, wanted: readonly string[] |
   return uses;
 }
 
-export const breakGlassAlarms =
+export const breakGlassAlerts =
   (deps: SessionDeps): AlertSource =>
   () =>
     breakGlassUses(deps).map(({ id, address, openedAtMs }) => {

@@ -44,18 +44,10 @@ export const operatorsRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(async ({ ctx, input }) => {
+    .mutation(async ({ ctx, input: { reason: why, ...operator } }) => {
       const password = readablePassword();
       const passwordHash = await hashPassword(password);
-      await ctx.services.operators.create(
-        {
-          ...{ id: input.id, name: input.name, roles: input.roles, ownRoles: input.ownRoles },
-          organisation: input.organisation,
-          passwordHash,
-          mustChange: true,
-        },
-        actorOf(ctx, input.reason),
-      );
+      await ctx.services.operators.create({ ...operator, passwordHash, mustChange: true }, actorOf(ctx, why));
       return { password };
     }),
 

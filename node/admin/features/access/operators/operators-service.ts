@@ -22,6 +22,11 @@ export interface OperatorRow {
   readonly mustChange: boolean;
 }
 
+interface NewOperator extends Pick<OperatorRow, 'id' | 'name' | 'roles' | 'ownRoles' | 'mustChange'> {
+  readonly organisation?: string | undefined;
+  readonly passwordHash: string;
+}
+
 export type OperatorsService = ReturnType<typeof operatorsService>;
 
 export function operatorsService(deps: ServiceDeps) {
@@ -61,60 +66,37 @@ export function operatorsService(deps: ServiceDeps) {
       const found = operators.get(id);
       return found ? { ...rowOf(found), passwordHash: found.passwordHash } : null;
     },
-    async create(
-      {
-        id,
-        ...fields
-      }: {
-        id: string;
-        name: string;
-        roles: readonly Role[];
-        ownRoles?: readonly string[] | undefined;
-        organisation?: string | undefined;
-        passwordHash: string;
-        mustChange: boolean;
-      },
-      by: Actor,
-    ) {
+    async create({ id, ...fields }: NewOperator, by: Actor) {
       checkKnown(fields.ownRoles);
       if (fields.organisation !== undefined) knownOrganisation(deps.models, fields.organisation);
-      const command = { type: 'AddOperator' as const, operatorId: id, ...fields, at: by.atMs };
+      const command = { type: 'AddOperator', operatorId: id, ...fields } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setScope({ id, organisation }: { id: string; organisation: string | null }, by: Actor) {
       const command = {
-        type: 'ChooseScope' as const,
+        type: 'ChooseScope',
         organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
         otherAdministrators: otherAdministrators(id),
-        at: by.atMs,
-      };
+      } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     /** If `ownRoles` is omitted, the custom roles are unchanged. */
-    async setRoles(
-      { id, ...chosen }: { id: string; roles: readonly Role[]; ownRoles?: readonly string[] | undefined },
-      by: Actor,
-    ) {
+    async setRoles({ id, ...chosen }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, by: Actor) {
       checkKnown(chosen.ownRoles);
       const command = {
-        type: 'ChangeRoles' as const,
+        type: 'ChangeRoles',
         ...chosen,
         otherAdministrators: otherAdministrators(id),
-        at: by.atMs,
-      };
+      } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    async setPassword(
-      { id, ...fields }: { id: string; passwordHash: string; mustChange: boolean },
-      by: Actor,
-    ) {
-      const command = { type: 'ChangePassword' as const, ...fields, at: by.atMs };
-      await perform(deps, operatorDecider, operatorStream(id), command, by);
+    async setPassword({ id, ...fields }: Pick<NewOperator, 'id' | 'passwordHash' | 'mustChange'>, by: Actor) {
+      await perform(deps, operatorDecider, operatorStream(id), { type: 'ChangePassword', ...fields }, by);
     },
     async setEnabled({ id, enabled }: { id: string; enabled: boolean }, by: Actor) {
       const command = enabled
-        ? { type: 'EnableOperator' as const, at: by.atMs }
-        : { type: 'DisableOperator' as const, otherAdministrators: otherAdministrators(id), at: by.atMs };
+        ? { type: 'EnableOperator' as const }
+        : { type: 'DisableOperator' as const, otherAdministrators: otherAdministrators(id) };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
   };

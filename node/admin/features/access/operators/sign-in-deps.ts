@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -56,7 +56,7 @@ export async function attempt<C, E extends { readonly type: string }, S, R exten
   by: Actor,
 ): Promise<Execution<E, S, R>> {
   try {
-    const done = await execute(deps.ledger, decider, stream, command, metaOf(by));
+    const done = await execute(deps.ledger, decider, stream, command, by);
     await catchUp(deps);
     return done;
   } catch (error) {

@@ -57,6 +57,12 @@ function beginFactorChange(ctx: AdminContext) {
 
 const setupExpired = (): AdminRefusal => new AdminRefusal('expired', 'The setup has timed out. Start again.');
 
+const changeWithRecoveryCodes = change({
+  access: 'signed-in',
+  scope: 'organisation',
+  discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+});
+
 export const twoFactorProcedures = {
   factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => factorsOf(ctx.signIn.deps.models.signIn, ownSession(ctx).operator),
@@ -76,11 +82,7 @@ export const twoFactorProcedures = {
       return { secret, picture, ticket: await sealTicket(deps, 'app', { operator, secret }) };
     }),
 
-  addApp: change({
-    access: 'signed-in',
-    scope: 'organisation',
-    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
-  })
+  addApp: changeWithRecoveryCodes
     .input(z.strictObject({ ticket, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
       const { deps, operator, keeps, at, withCodes } = beginFactorChange(ctx);
@@ -97,11 +99,7 @@ export const twoFactorProcedures = {
       return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
     }),
 
-  addPasskey: change({
-    access: 'signed-in',
-    scope: 'organisation',
-    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
-  })
+  addPasskey: changeWithRecoveryCodes
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
       const { challenge, told: response, name, page } = input; // legacy name
@@ -122,11 +120,7 @@ export const twoFactorProcedures = {
       return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
     }),
 
-  renewRecoveryCodes: change({
-    access: 'signed-in',
-    scope: 'organisation',
-    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
-  }).mutation(({ ctx }) => {
+  renewRecoveryCodes: changeWithRecoveryCodes.mutation(({ ctx }) => {
     const { at, withCodes } = beginFactorChange(ctx);
     return withCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
   }),

@@ -54,7 +54,7 @@ export function organisationsService(deps: ServiceDeps) {
       return organisations.names().map(rowOf);
     },
     async add({ name }: { name: string }, by: Actor) {
-      const command = { type: 'AddOrganisation' as const, name, at: by.atMs };
+      const command = { type: 'AddOrganisation', name } as const;
       await perform(deps, organisationDecider, organisationStream(name), command, by);
       // The shared rules may send copies to another company's archive or users.
       if (policy.of(name).published === null) await publishFirstRules(name, by);
@@ -68,13 +68,12 @@ export function organisationsService(deps: ServiceDeps) {
           'not-allowed',
           `The organisation still has ${left.join(', ')}. Move them to another organisation first.`,
         );
-      const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
-      await perform(deps, organisationDecider, organisationStream(name), command, by);
+      await perform(deps, organisationDecider, organisationStream(name), { type: 'RemoveOrganisation' }, by);
     },
     /** Assigns a mail domain and its users to this organisation. */
     async giveDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
       const chosen = knownOrganisation(deps.models, organisation);
-      const command = { type: 'ChooseOrganisation' as const, organisation: chosen, at: by.atMs };
+      const command = { type: 'ChooseOrganisation', organisation: chosen } as const;
       await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
   };

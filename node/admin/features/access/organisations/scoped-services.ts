@@ -24,7 +24,7 @@ export interface ServiceView {
 }
 
 export function scopedServices(
-  { services }: Pick<ServiceView, 'services'>,
+  services: AdminServices,
   { models, ledger, past }: Pick<ServiceDeps, 'models' | 'ledger' | 'past'>,
   queryGateways: QueryGateways,
 ): (organisation: string) => ServiceView {

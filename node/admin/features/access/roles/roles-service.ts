@@ -19,12 +19,11 @@ export function rolesService(deps: ServiceDeps) {
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
     /** Creates or updates a role. The change applies from each holder's next request. */
     async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
-      const command = { type: 'DefineRole' as const, name, permissions, at: by.atMs };
-      await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
+      await perform(deps, ownRoleDecider, ownRoleStream(name), { type: 'DefineRole', name, permissions }, by);
     },
     async remove({ name }: { name: string }, by: Actor) {
       await awaitReadModels(deps); // Include assignments just made on another gateway.
-      const command = { type: 'RemoveRole' as const, holders: holders(name).length, at: by.atMs };
+      const command = { type: 'RemoveRole', holders: holders(name).length } as const;
       await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },
   };

@@ -32,13 +32,13 @@ export function checkpointStampsService(deps: ServiceDeps) {
     async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
-      const command = { type: 'ChooseCheckpointStamps', everyMinutes, at: by.atMs } as const;
+      const command = { type: 'ChooseCheckpointStamps', everyMinutes } as const;
       await perform(deps, stampPolicyDecider, STAMP_POLICY_STREAM, command, by);
     },
   };
 }
 
-export function checkpointStampAlarms({ checkpointStamps }: ReadModels): AlertSource {
+export function checkpointStampAlerts({ checkpointStamps }: ReadModels): AlertSource {
   return () => {
     const { everyMinutes, stamps } = checkpointStamps;
     if (everyMinutes === null || !stamps.failure) return [];

@@ -13,7 +13,7 @@ import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { deputyStream } from '#domain/users/deputy.ts';
 import { personStream } from '#domain/users/person.ts';
-import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { findCertificate, fingerprintIn } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -65,7 +65,7 @@ const privateKeyStreams = (keyId: string): string[] => [keyStream(keyId), export
 
 /** `id` is `smime/<SHA-256>`, `openpgp/<fingerprint>` or a private key ID. A certificate and its key share one history. */
 function keyStreams(models: ReadModels, id: string): string[] {
-  const bare = id.slice(id.indexOf('/') + 1);
+  const bare = fingerprintIn(id);
   const own = models.ownKeys.get(bare)?.facts;
   if (own) {
     const named = own.owner.kind === 'person' ? models.certificates.ofAddress(own.owner.address) : [];

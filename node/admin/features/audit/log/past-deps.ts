@@ -3,7 +3,7 @@
  * other dependencies throw, so a past view cannot write, fetch or call another process, whatever its service attempts.
  */
 import { join } from 'node:path';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, onlyNow } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -33,10 +33,7 @@ export function pastDeps<Sources extends ServiceDeps>(
 /** A stand-in for any client: every call except those in `allowed` throws. */
 function stubExcept<T>(allowed: object): T {
   const refuse = (): never => {
-    throw new AdminRefusal(
-      'only-now',
-      'This information is not in the event log, so it is available for the present only.',
-    );
+    throw onlyNow();
   };
   return new Proxy(refuse, {
     get: (_, name) => (name === 'then' ? undefined : (Reflect.get(allowed, name) ?? stubExcept({}))),

@@ -70,7 +70,7 @@ interface BuiltPorts extends PastView {
 
 type Visited = PastMoment & { readonly built: BuiltPorts };
 
-type PastDeps = Pick<ServiceDeps, 'ledger' | 'layout'> & { readonly nowMs: () => number };
+type PastDeps = Pick<ServiceDeps, 'ledger' | 'layout' | 'nowMs'>;
 
 export function pastService(
   deps: PastDeps,
@@ -155,6 +155,6 @@ async function withRefusals<T>(run: () => Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof MomentError)
       throw new AdminRefusal('no-such-moment', `Invalid point in time: ${error.message}.`);
-    throw error instanceof AdminRefusal ? error : toRefusal(error as Error);
+    throw toRefusal(error as Error);
   }
 }

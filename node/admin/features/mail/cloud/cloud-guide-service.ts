@@ -11,6 +11,8 @@ import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.t
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { CloudService } from './cloud-service.ts';
+import { requireCloudServer } from './cloud-tests.ts';
 import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
 
 export interface CloudGuide {
@@ -27,6 +29,7 @@ export interface CloudGuide {
 
 /** `connect` configures the cloud service; `undo` reverts that. */
 export const CLOUD_SCRIPTS = ['connect', 'undo'] as const;
+type ScriptKind = (typeof CLOUD_SCRIPTS)[number];
 
 export interface CloudScript {
   readonly fileName: string;
@@ -41,24 +44,18 @@ const NO_WORDS: SecretWords = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
   readonly traces: ClusterTraces;
-  /** The current secret words, in plaintext. */
-  wordsOf(name: string): Promise<SecretWords>;
+  readonly cloud: Pick<CloudService, 'words'>;
 }
 
 export type CloudGuideService = ReturnType<typeof cloudGuideService>;
 
-export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps) {
-  const requireServer = (name: string): KnownCloudServer => {
-    const found = models.cloudServers.get(name);
-    if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
-    return found;
-  };
+export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps) {
   const hostOf = (server: KnownCloudServer): string => server.settings.setup.gatewayHost ?? settings.hostname;
   const nameIn = (server: KnownCloudServer): string | null =>
     server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
 
   function exchangeSetup(name: string, words: SecretWords): ExchangeSetup {
-    const server = requireServer(name);
+    const server = requireCloudServer(models, name);
     const { kind, tenantId, domains, setup } = server.settings;
     if (kind !== 'exchange-online' || tenantId === null)
       throw new AdminRefusal('not-allowed', 'This is not Exchange Online.');
@@ -83,7 +80,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
 
   return {
     async get({ name }: { name: string }): Promise<CloudGuide> {
-      const server = requireServer(name);
+      const server = requireCloudServer(models, name);
       const certificateName = nameIn(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
       return {
@@ -95,13 +92,11 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       };
     },
     /** The hosts at which a cloud service normally accepts mail for this domain. */
-    async usualHosts({
-      kind,
-      domain,
-    }: {
+    async usualHosts(request: {
       kind: CloudKind;
       domain: string;
     }): Promise<{ host: string; relayHost: string }> {
+      const { kind, domain } = request;
       const hosts = defaultHosts(kind, domainOf(domain));
       if (hosts !== null) return hosts;
       throw new AdminRefusal(
@@ -110,47 +105,31 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       );
     },
     /** For Exchange Online. Contains the secret words. */
-    async script({
-      name,
-      what,
-    }: {
-      name: string;
-      what: (typeof CLOUD_SCRIPTS)[number];
-    }): Promise<CloudScript> {
-      const setup = exchangeSetup(name, await wordsOf(name));
+    async script({ name, what }: { name: string; what: ScriptKind }): Promise<CloudScript> {
+      const setup = exchangeSetup(name, await cloud.words({ name }));
       const text = what === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${what}.ps1`, text };
     },
     /** For Google Workspace. Contains the secret words. */
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
-      const server = requireServer(name);
+      const server = requireCloudServer(models, name);
       const { kind, setup, wayOut } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'This is not Google Workspace.');
       const { mx, onlyFromGateway } = setup;
       const gatewayHost = hostOf(server);
-      return googleSteps({
-        name,
-        gatewayHost,
-        mx,
-        onlyFromGateway,
-        words: await wordsOf(name),
-        relays: wayOut === 'tenant',
-      });
+      const words = await cloud.words({ name });
+      return googleSteps({ name, gatewayHost, mx, onlyFromGateway, words, relays: wayOut === 'tenant' });
     },
     /** `address` is the sender for `out` and the recipient for `in`. */
-    async find({
-      name,
-      test,
-      address: input,
-      sinceMs,
-    }: {
+    async find(request: {
       name: string;
       test: TestMail;
       address: string;
       sinceMs: number;
     }): Promise<TestFinding> {
-      requireServer(name);
-      const address = addressOf(input);
+      const { name, test, sinceMs } = request;
+      requireCloudServer(models, name);
+      const address = addressOf(request.address);
       const filter = test === 'out' ? { from: address } : { to: address };
       const query = { search: '', state: null, before: null, limit: TEST_MAILS_SEEN, sinceMs };
       const { rows } = await traces.search({ ...query, ...filter });

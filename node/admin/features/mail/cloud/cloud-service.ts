@@ -11,11 +11,17 @@ import {
   type WordUse,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { openPassword, sealPassword } from '#node/admin/server/api/server-passwords.ts';
+import {
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+  type Undated,
+} from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
-import type { BounceAnswer, BounceTestRequest, CloudTests } from './cloud-tests.ts';
+import { cloudTests, requireCloudServer } from './cloud-tests.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -76,20 +82,10 @@ const WORD_CHARS = 32; // 165 bits.
 
 export type CloudService = ReturnType<typeof cloudService>;
 
-export function cloudService(deps: ServiceDeps, tests: CloudTests) {
+export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, keys } = deps;
 
-  const requireServer = (name: string): NamedCloudServer => {
-    const found = models.cloudServers.get(name);
-    if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
-    return found;
-  };
-  const sealed = (secret: string): Promise<string> =>
-    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
-  const unseal = async (token: string): Promise<string> => {
-    const data = await keys.openToken({ purpose: 'server-password', token }).catch(throwRefusal);
-    return Buffer.from(data).toString('utf8');
-  };
+  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
   async function newWord(): Promise<CloudWord> {
     const word = Array.from({ length: WORD_CHARS }, () => LETTERS[randomInt(LETTERS.length)]).join('');
@@ -107,51 +103,44 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
   }
 
-  const send = async (name: string, command: CloudServerCommand, by: Actor): Promise<void> => {
+  const send = async (name: string, command: Undated<CloudServerCommand>, by: Actor): Promise<void> => {
     await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
   };
 
   return {
-    /** Whether a message authenticated as coming from this tenant has arrived. */
-    checkArrival: tests.checkArrival,
-    /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
-    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
-      const result = await tests.sendBounce(request, by);
-      return result.taken ? result : { ...result, hint: hintOf(result.answer) };
-    },
+    ...cloudTests(deps, queryGateways),
     list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
       const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
       const sealedSettings = await withPassword(settings, null);
-      await send(name, { type: 'AddCloudServer', name, settings: sealedSettings, words, at: by.atMs }, by);
+      await send(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
     },
     async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const sealedSettings = await withPassword(settings, requireServer(name).settings);
-      await send(name, { type: 'ChangeCloudServer', settings: sealedSettings, at: by.atMs }, by);
+      const sealedSettings = await withPassword(settings, requireCloudServer(models, name).settings);
+      await send(name, { type: 'ChangeCloudServer', settings: sealedSettings }, by);
     },
-    remove: ({ name }: { name: string }, by: Actor) =>
-      send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
+    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveCloudServer' }, by),
     /** The previous word stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
     changeWord: async ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
-      send(name, { type: 'ChangeCloudWord', use, word: await newWord(), at: by.atMs }, by),
+      send(name, { type: 'ChangeCloudWord', use, word: await newWord() }, by),
     dropOldWord: ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
-      send(name, { type: 'DropOldCloudWord', use, at: by.atMs }, by),
+      send(name, { type: 'DropOldCloudWord', use }, by),
     /** `pem`: certificate, chain and private key. */
     async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
       const identity = readIdentity(pem);
       const certificate = { ...identity, key: await sealed(identity.key) };
-      await send(name, { type: 'SetCloudCertificate', certificate, at: by.atMs }, by);
+      await send(name, { type: 'SetCloudCertificate', certificate }, by);
     },
     switchReturn: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
+      send(name, { type: 'SwitchCloudReturn', on }, by),
     /** The current secret words, in plaintext. */
     async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
-      const { words } = requireServer(name);
+      const { words } = requireCloudServer(models, name);
       const entries = WORD_USES.map(async (use) => {
         const word = words[use]?.now;
-        return [use, word ? await unseal(word.sealed) : ''] as const;
+        return [use, word ? await openPassword(keys, word.sealed).catch(throwRefusal) : ''] as const;
       });
       return Object.fromEntries(await Promise.all(entries)) as Record<WordUse, string>;
     },

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import type { ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
+import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -16,6 +16,7 @@ import { routeDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
+import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 
 const RESPONSE_TIMEOUT_MS = 60_000; // About as long as a user will wait.
 const POLL_MS = 250;
@@ -37,20 +38,18 @@ export interface BounceAnswer {
   readonly hint?: ReplyHint;
 }
 
-export type CloudTests = ReturnType<typeof cloudTests>;
+export function requireCloudServer({ cloudServers }: ServiceDeps['models'], name: string): NamedCloudServer {
+  const server = cloudServers.get(name);
+  if (!server) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
+  return server;
+}
 
 export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, layout, settings } = deps;
 
-  function requireServer(name: string) {
-    const server = models.cloudServers.get(name);
-    if (!server) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
-    return server;
-  }
-
   /** Returns the address if it suits the test. */
   function validateAddress({ name, test, address: input }: BounceTestRequest): string {
-    const { domains } = requireServer(name).settings;
+    const { domains } = requireCloudServer(models, name).settings;
     const address = addressOf(input);
     const isPresent = domains.includes(address.slice(address.lastIndexOf('@') + 1));
     if (isPresent === (test === 'bounce-in')) return address;
@@ -71,7 +70,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   }
 
   async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
-    const { settings: serverSettings, certificate } = requireServer(server);
+    const { settings: serverSettings, certificate } = requireCloudServer(models, server);
     const way = routeDigest(serverSettings, certificate?.certificate);
     await waitForRoute(way);
     const nowMs = Date.now();
@@ -96,7 +95,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       cloud: { out: null, marks: {}, test: { server, way } },
     };
     const mail = buildNotice({
-      from: `MAILER-DAEMON@${requireServer(server).settings.domains[0]}`,
+      from: `MAILER-DAEMON@${requireCloudServer(models, server).settings.domains[0]}`,
       to,
       subject: 'Test of the mail gateway',
       text: 'This message tests the route from the mail gateway to the cloud service. No action is needed.',
@@ -141,10 +140,11 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       const reason = 'the cloud route test has ended';
       const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
       dropQueueCommand(layout, removal, Date.now());
-      return answer ?? { taken: false, host: '', answer: 'no response within a minute' };
+      const failure = answer ?? { taken: false, host: '', answer: 'no response within a minute' };
+      return { ...failure, hint: hintOf(failure.answer) };
     },
     /** Whether a message from this tenant has arrived. The pipeline records the first one. */
     checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>
-      requireServer(name).passed.arrival !== undefined,
+      requireCloudServer(models, name).passed.arrival !== undefined,
   };
 }

@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import {
   compileRules,
   type ExplainedConnection,
@@ -132,20 +133,16 @@ const record = z.object({
 const TAIL_BYTES = 1024 * 1024;
 const REFUSED_MAX = 200;
 
-function read(line: string): z.infer<typeof record> | null {
-  try {
-    return record.safeParse(JSON.parse(line)).data ?? null;
-  } catch {
-    return null; // Truncated by a crash.
-  }
-}
+/** Returns null for a line that a crash has truncated. */
+const parseRecord = (line: string): z.infer<typeof record> | null =>
+  record.safeParse(parseJsonOrNull(line)).data ?? null;
 
 /** Reads the last megabyte of the journal. Newest first. */
 export function recentRejections(folder: string): RefusedRow[] {
   const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
   const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REFUSED_MAX);
   return refused.reverse().flatMap((line) => {
-    const found = read(line);
+    const found = parseRecord(line);
     if (!found) return [];
     const { atMs, peer, listener, sender, recipients, reply, rule = null } = found;
     return [{ atMs, peer, listener, sender: sender ?? '', recipient: recipients[0] ?? '', reply, rule }];
@@ -179,7 +176,7 @@ async function affectedMessages(
   for (const { lines } of newLines(folder, 'receive', null)) {
     await nextTurn(); // The journal can reach 256 MB, so yield to the event loop.
     for (const line of lines) {
-      const mail = line.includes('"event":"received"') ? read(line) : null;
+      const mail = line.includes('"event":"received"') ? parseRecord(line) : null;
       const at = mail && mail.atMs >= sinceMs ? local(mail.listener) : null;
       const found = mail && at && ruleFor({ peer: mail.peer, listener: mail.listener, ...at });
       if (!found) continue;
@@ -257,15 +254,8 @@ export function connectionRulesService(deps: ServiceDeps) {
         listeners: listeners.map(({ name, zone }) => ({ name, zone })),
       };
     },
-    async setRules(
-      {
-        source,
-        version = models.connectionPolicy.version,
-        dryRun = false,
-        anyway = false,
-      }: ConnectionRulesChange,
-      by: Actor,
-    ): Promise<ConnectionRulesChangeResult> {
+    async setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult> {
+      const { source, version = models.connectionPolicy.version, dryRun = false, anyway = false } = change;
       const read = readSource(source);
       if ('problems' in read) return { done: false, problems: read.problems, missed: [] };
       const { rules } = read;
@@ -283,7 +273,7 @@ export function connectionRulesService(deps: ServiceDeps) {
         ? []
         : await affectedMessages(layout.trace, ruleFor, local, by.atMs - LOOKBACK_MS);
       if (dryRun || missed.length > 0) return { done: false, problems, missed };
-      const command = { type: 'SetConnectionRules', rules, version, at: by.atMs } as const;
+      const command = { type: 'SetConnectionRules', rules, version } as const;
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
       return { done: true, problems, missed };
     },
@@ -292,24 +282,11 @@ export function connectionRulesService(deps: ServiceDeps) {
       const all = { ...models.connectionPolicy.limits, ...change };
       const overrides = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(overrides));
-      await perform(
-        deps,
-        connectionPolicyDecider,
-        CONNECTION_POLICY_STREAM,
-        { type: 'SetReceiveLimits', limits, at: by.atMs },
-        by,
-      );
+      const command = { type: 'SetReceiveLimits', limits } as const;
+      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
     },
-    async explain({
-      peer,
-      listener,
-      source,
-      sender,
-      recipient,
-      isSecure,
-      localAddress,
-      localPort,
-    }: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
+    async explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
+      const { peer, listener, source, sender, recipient, isSecure, localAddress, localPort } = query;
       const read = source === undefined ? { rules: models.connectionPolicy.rules } : readSource(source);
       if ('problems' in read) {
         const [first] = read.problems;
@@ -329,12 +306,8 @@ export function connectionRulesService(deps: ServiceDeps) {
           zone === 'outside'
             ? { ...dns, recipientDomain: 'off' as const }
             : { recipientDomain: dns.recipientDomain };
-        const explanation = explainConnection(
-          found,
-          mail,
-          forAll,
-          isAccepted ? null : POLICY_REJECTIONS.connection,
-        );
+        const rejection = isAccepted ? null : POLICY_REJECTIONS.connection;
+        const explanation = explainConnection(found, mail, forAll, rejection);
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },

@@ -11,7 +11,12 @@ import {
 } from '#domain/mail/devices/device.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import {
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+  type Undated,
+} from '#node/admin/server/api/service-deps.ts';
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
@@ -54,7 +59,7 @@ export type DevicesService = ReturnType<typeof devicesService>;
 
 export function devicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
-  const send = async (name: string, command: DeviceCommand, by: Actor): Promise<void> => {
+  const send = async (name: string, command: Undated<DeviceCommand>, by: Actor): Promise<void> => {
     await perform(deps, deviceDecider, deviceStream(name), command, by);
   };
   const requireDevice = (name: string) => {
@@ -83,9 +88,9 @@ export function devicesService(deps: ServiceDeps) {
       };
     },
     add: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'AddDevice', name, settings: withRanges(requested), at: by.atMs }, by),
+      send(name, { type: 'AddDevice', name, settings: withRanges(requested) }, by),
     change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'ChangeDevice', settings: withRanges(requested), at: by.atMs }, by),
+      send(name, { type: 'ChangeDevice', settings: withRanges(requested) }, by),
     /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
     async newPassword(
       { name, oldForHours }: { name: string; oldForHours: number },
@@ -95,28 +100,27 @@ export function devicesService(deps: ServiceDeps) {
       const password = readablePassword();
       const verifier = await verifierText(password, current?.verifier ?? null);
       const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
-      await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs, at: by.atMs }, by);
+      await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
       return { password };
     },
-    dropPasswords: ({ name }: { name: string }, by: Actor) =>
-      send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
+    dropPasswords: ({ name }: { name: string }, by: Actor) => send(name, { type: 'DropDevicePasswords' }, by),
     /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
     async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
       const host = `${requireDevice(name)
         .name.replace(/[^a-z0-9]+/g, '-')
         .replace(/-$/, '')}.devices.${settings.hostname}`;
-      const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(throwRefusal);
+      const issued = await issueDeviceCertificate({ ledger, keys }, host, by).catch(throwRefusal);
       if (!issued) throw new AdminRefusal('unavailable', 'The gateway does not have its own CA yet.');
       const { sha256, ...identity } = issued;
       const trust = { ...by, requestId: `${by.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;
-      await send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, trust);
+      await send(name, { type: 'TrustDeviceCertificate', certificate }, trust);
       return identity;
     },
     /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
     trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, by: Actor) => {
       const certificate = { by: 'fingerprint', sha256: fingerprintOf(input) } as const;
-      return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
+      return send(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
     /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
     trustName: (
@@ -125,13 +129,13 @@ export function devicesService(deps: ServiceDeps) {
     ) => {
       const pem = authority === null ? 'public' : certificateIn(authority).toString().trim();
       const certificate = { by: 'name', name: host, authority: pem } as const;
-      return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
+      return send(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
     distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, by: Actor) =>
-      send(name, { type: 'DistrustDeviceCertificate', certificate, at: by.atMs }, by),
+      send(name, { type: 'DistrustDeviceCertificate', certificate }, by),
     switch: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      send(name, { type: 'SwitchDevice', on, at: by.atMs }, by),
-    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveDevice', at: by.atMs }, by),
+      send(name, { type: 'SwitchDevice', on }, by),
+    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveDevice' }, by),
   };
 }
 

@@ -15,7 +15,6 @@ import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
-  metaOf,
   perform,
   refusal,
   type ServiceDeps,
@@ -124,15 +123,9 @@ export function dkimService(deps: Deps) {
     look: async ({ domain, name }: { domain: string; name: string }) =>
       lookUpRecords(domainOf(domain), keysOf(domainOf(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
-    async use(
-      {
-        domain: input,
-        name,
-        unchecked = false,
-      }: { domain: string; name: string; unchecked?: boolean | undefined },
-      by: Actor,
-    ) {
-      const domain = domainOf(input);
+    async use(request: { domain: string; name: string; unchecked?: boolean | undefined }, by: Actor) {
+      const { name, unchecked = false } = request;
+      const domain = domainOf(request.domain);
       const keys = keysOf(domain, name);
       const bad = unchecked
         ? []
@@ -144,18 +137,15 @@ export function dkimService(deps: Deps) {
           `The DNS records for these keys are not published yet. ${why}.`,
         );
       }
-      const command = { type: 'SignWithDkimKeys', name, at: by.atMs } as const;
-      await perform(deps, dkimDecider, dkimStream(domain), command, by);
+      await perform(deps, dkimDecider, dkimStream(domain), { type: 'SignWithDkimKeys', name }, by);
     },
     async stop({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'StopDkimSigning', at: by.atMs } as const;
-      await perform(deps, dkimDecider, dkimStream(domainOf(domain)), command, by);
+      await perform(deps, dkimDecider, dkimStream(domainOf(domain)), { type: 'StopDkimSigning' }, by);
     },
     /** Returns the replacement records to publish. */
     async revoke({ domain: input, name }: { domain: string; name: string }, by: Actor): Promise<DkimKeysRow> {
       const domain = domainOf(input);
-      const command = { type: 'RevokeDkimKeys', name, at: by.atMs } as const;
-      await perform(deps, dkimDecider, dkimStream(domain), command, by);
+      await perform(deps, dkimDecider, dkimStream(domain), { type: 'RevokeDkimKeys', name }, by);
       return rowOf(domain, keysOf(domain, name));
     },
     async chooseChecks({ listeners, seals, sealer }: MailChecks, by: Actor) {
@@ -168,7 +158,7 @@ export function dkimService(deps: Deps) {
           `There is no such listener. Available listeners: ${known.join(', ')}.`,
         );
       }
-      const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain, at: by.atMs } as const;
+      const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain } as const;
       await perform(deps, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
     },
   };
@@ -186,10 +176,9 @@ const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
 /** Records the private keys and their DKIM use atomically. */
 async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
   const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
-  const meta = metaOf(by);
   const generated = await Promise.all(
     KINDS.map(async ({ algorithm, suffix, key }, index) => {
-      const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', meta);
+      const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', by);
       const facts: DkimKey = {
         algorithm,
         selector: `${name}${suffix}`,
@@ -201,16 +190,12 @@ async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Pr
   );
   const stream = dkimStream(domain);
   const stored = await deps.ledger.readStream(stream);
-  const command = {
-    type: 'MakeDkimKeys',
-    name,
-    keys: generated.map(({ facts }) => facts),
-    at: by.atMs,
-  } as const;
+  const keys = generated.map(({ facts }) => facts);
+  const command = { type: 'MakeDkimKeys', name, keys, at: by.atMs } as const;
   const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
   if (decision.kind === 'refused') throw refusal(decision.refusal);
   const events = decision.events.map((event, index) =>
-    draftOf(dkimDecider, stream, event, meta, generated.length + index),
+    draftOf(dkimDecider, stream, event, by, generated.length + index),
   );
   await appendWithRetry(deps.ledger, [...generated.map(({ draft }) => draft), ...events], {
     stream,

@@ -22,19 +22,9 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
   return sent.flatMap((record) => {
     const { atMs, nextHop, reply, tls, proof = '', by = '', reason = '' } = record;
     const outcome = outcomeOf(record);
-    return outcome
-      ? [
-          {
-            atMs,
-            host: nextHop,
-            answer: reply,
-            outcome,
-            tls: `${tls ?? ''}${PROOFS[proof] ?? ''}`,
-            by,
-            reason,
-          },
-        ]
-      : [];
+    if (!outcome) return [];
+    const security = `${tls ?? ''}${PROOFS[proof] ?? ''}`;
+    return { atMs, host: nextHop, answer: reply, outcome, tls: security, by, reason };
   });
 }
 

@@ -12,6 +12,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { newLines } from '#node/storage/trace/journal-tail.ts';
@@ -60,7 +61,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   let savedAtMs = performance.now();
   let isChanged = false;
   let hasIdleHours = false;
-  let queue: Promise<void> = Promise.resolve();
+  const oneAtATime = concurrencyLimit(1);
 
   async function ingest(journal: CountedJournal): Promise<void> {
     const from = tally.tails[journal] ?? null;
@@ -84,13 +85,10 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     }
   }
 
-  function catchUp(): Promise<void> {
-    const run = async (): Promise<void> => {
+  const catchUp = (): Promise<void> =>
+    oneAtATime(async () => {
       for (const journal of COUNTED_JOURNALS) await ingest(journal);
-    };
-    queue = queue.then(run, run);
-    return queue;
-  }
+    });
 
   function save(): void {
     savedAtMs = performance.now();

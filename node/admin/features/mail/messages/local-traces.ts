@@ -38,7 +38,8 @@ export async function localTraces(
 
   /** Replicas appear and disappear at run time. An index is deleted along with its journals. */
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
-    const owners = namesIn(layout.traceCopies).filter((name) => OWNER.test(name));
+    const names = existsSync(layout.traceCopies) ? readdirSync(layout.traceCopies) : [];
+    const owners = names.filter((name) => OWNER.test(name));
     for (const owner of owners) {
       const journals = join(layout.traceCopies, owner);
       if (!copies.has(owner))
@@ -59,9 +60,7 @@ export async function localTraces(
     flow,
     async answer(query) {
       if (query.ask === 'flow') return onlyOwn({ flow: await flow.steps(query) });
-      if (query.ask === 'authorities') {
-        return onlyOwn({ authorities: readSeenAuthorities(layout) });
-      }
+      if (query.ask === 'authorities') return onlyOwn({ authorities: readSeenAuthorities(layout) });
       if (query.ask === 'decisions') return onlyOwn({ records: await records.of(query) });
       if (query.ask === 'try-draft') return onlyOwn({ tried: await records.tryDraft(query) });
       const sources = [[null, own] as const, ...(await syncReplicaIndexes())];
@@ -83,16 +82,8 @@ async function answerFrom(
   index: TraceIndex,
   query: Extract<TraceQuery, { ask: 'find' | 'parts' }>,
 ): Promise<TraceResponseSource> {
-  switch (query.ask) {
-    case 'find': {
-      const { moments, next } = await index.find(query);
-      return { of, moments: [...moments], next, mails: [] };
-    }
-    case 'parts':
-      return { of, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
-  }
-}
-
-function namesIn(folder: string): string[] {
-  return existsSync(folder) ? readdirSync(folder) : [];
+  if (query.ask === 'parts')
+    return { of, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
+  const { moments, next } = await index.find(query);
+  return { of, moments: [...moments], next, mails: [] };
 }

@@ -57,15 +57,17 @@ declare module '#node/admin/server/api/context.ts' {
 
 const ID_CHARS_MAX = 200;
 
+const readMessages = read({
+  access: 'mails',
+  roles: ['network-operator', 'policy-operator'],
+  alsoIn: ['queue', 'rules'],
+  scope: 'organisation',
+  past: false,
+  discloses: 'nothing',
+});
+
 export const messagesRouter = router({
-  list: read({
-    access: 'mails',
-    roles: ['network-operator', 'policy-operator'],
-    alsoIn: ['queue', 'rules'],
-    scope: 'organisation',
-    past: false,
-    discloses: 'nothing',
-  })
+  list: readMessages
     .input(
       z.strictObject({
         search: z.string().trim().max(TEXT_CHARS_MAX).default(''),
@@ -97,14 +99,7 @@ export const messagesRouter = router({
     )
     .query(({ ctx, input }) => ctx.trace.flow(flowQuery(input.range, Date.now(), input.aheadOfUtcMinutes))),
 
-  get: read({
-    access: 'mails',
-    roles: ['network-operator', 'policy-operator'],
-    alsoIn: ['queue', 'rules'],
-    scope: 'organisation',
-    past: false,
-    discloses: 'nothing',
-  })
+  get: readMessages
     // Also accepts an ID prefix, or an ID derived from the message's.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {

@@ -40,14 +40,8 @@ type Moment = Omit<TimelineEntry, 'afterMs'>;
 
 const BLANK = { host: '', answer: '', by: '', reason: '' };
 
-export function timelineOf({
-  received,
-  decided,
-  sent,
-  acts = [],
-  holds = [],
-  mailbox = [],
-}: MailParts): TimelineEntry[] {
+export function timelineOf(parts: MailParts): TimelineEntry[] {
+  const { received, decided, sent, acts = [], holds = [], mailbox = [] } = parts;
   const moments: Moment[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
@@ -59,9 +53,7 @@ export function timelineOf({
   for (const { recipient, rule, end, why, atMs } of decided?.recipients ?? []) {
     const answer = causeOf({ rule, why });
     const what = end === 'delivered' ? 'queued' : end;
-    moments.push({
-      ...{ ...BLANK, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer },
-    });
+    moments.push({ ...BLANK, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer });
   }
   for (const { atMs, act, recipients, by, reason } of acts) {
     moments.push({ ...BLANK, atMs, what: `act-${act}`, recipients, by, reason });
@@ -70,18 +62,9 @@ export function timelineOf({
     moments.push({ ...BLANK, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
   for (const record of sent) {
-    const { atMs, recipients, nextHop, reply, by = '', reason = '' } = record;
+    const { atMs, recipients, nextHop: host, reply: answer, by = '', reason = '' } = record;
     const outcome = outcomeOf(record);
-    if (outcome)
-      moments.push({
-        atMs,
-        what: `attempt-${outcome}`,
-        recipients,
-        host: nextHop,
-        answer: reply,
-        by,
-        reason,
-      });
+    if (outcome) moments.push({ atMs, what: `attempt-${outcome}`, recipients, host, answer, by, reason });
   }
   const ordered = mergeRecipients(moments).sort((a, b) => a.atMs - b.atMs);
   return ordered.map((moment, i) => ({ ...moment, afterMs: moment.atMs - (ordered[i - 1] ?? moment).atMs }));

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
@@ -137,12 +138,7 @@ export type TraceRecord =
   | { readonly of: 'look'; readonly spoolId: string; readonly record: AccessRecord };
 
 export function readTraceLine(journal: JournalName, line: string): TraceRecord | null {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return null;
-  }
+  const value = parseJsonOrNull(line);
   switch (journal) {
     case 'receive': {
       const { data } = receivedSchema.safeParse(value);

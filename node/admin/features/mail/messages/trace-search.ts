@@ -86,23 +86,23 @@ export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boo
   (sinceMs === undefined || moment > formatTimeKey(sinceMs)) &&
   (untilMs === undefined || moment < formatTimeKey(untilMs + 1));
 
+/** The fields that the search filters by, each with its text. */
+const fieldCriteria = (request: TraceSearch): [TermField, string][] =>
+  (['from', 'to', 'rule', 'server'] as const)
+    .map((field): [TermField, string] => [field, request[field]?.trim() ?? ''])
+    .filter(([, text]) => text !== '');
+
 /** Whether a search matches a message with these terms and this ID. */
 export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
-  const { state, from, to, rule, left, server, search } = request;
+  const { state, left, search } = request;
   const begins = (fields: readonly TermField[], text: string): boolean => {
     const prefixes = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
     return [...terms].some((term) => prefixes.some((item) => term.startsWith(item)));
   };
-  const criteria: [TermField, string | undefined][] = [
-    ['from', from],
-    ['to', to],
-    ['rule', rule],
-    ['server', server],
-  ];
   return (
     (state === null || terms.has(termOf('state', state))) &&
     (!left || leftTerms(left).some((term) => terms.has(term))) &&
-    criteria.every(([field, text = '']) => text.trim() === '' || begins([field], text.trim())) &&
+    fieldCriteria(request).every(([field, text]) => begins([field], text)) &&
     wordsIn(search).every((word) => spoolId.startsWith(spoolIdIn(word) ?? word) || begins(WORD_FIELDS, word))
   );
 }
@@ -160,19 +160,12 @@ async function filterMoments(
 }
 
 async function filtersOf(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
-  const { state, from, to, rule, left, server } = request;
+  const { state, left } = request;
   const filters: Filter[] = [];
   if (state !== null) filters.push(exactly(context, [termOf('state', state)]));
   if (left) filters.push(exactly(context, leftTerms(left)));
-  const criteria: [TermField, string | undefined][] = [
-    ['from', from],
-    ['to', to],
-    ['rule', rule],
-    ['server', server],
-  ];
-  for (const [field, text = ''] of criteria) {
-    if (text.trim() !== '') filters.push(await prefixFilter(context, [field], text.trim()));
-  }
+  for (const [field, text] of fieldCriteria(request))
+    filters.push(await prefixFilter(context, [field], text));
   for (const word of wordsIn(request.search)) {
     filters.push((await byId(context, word)) ?? (await prefixFilter(context, WORD_FIELDS, word)));
   }

@@ -6,12 +6,14 @@
  * action may then have run anyway; repeating it does not run it twice.
  */
 
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
+import { stepOf } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
 import { isHeldAction, type LocalQueue, type LocalQueueList, NOT_HELD, NOT_QUEUED } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
@@ -169,7 +171,7 @@ export function clusterQueue(
     async actOnMany({ ids, ...request }, by) {
       const actOn = (id: string): Promise<ActEnd> => {
         // Two parts of one message are recorded in the same stream, so each needs its own request ID.
-        const step: Actor = { ...by, requestId: `${by.requestId}|${id}` };
+        const step: Actor = stepOf(by, id);
         return act({ ...request, id }, step).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
           // Catch unexpected errors too: the caller must still learn what happened to the other messages.
@@ -186,13 +188,8 @@ export function clusterQueue(
 }
 
 /** Returns null for a missing or incompatible response. */
-function parseResponse(text: string | null): QueueResponse | null {
-  try {
-    return text === null ? null : queueResponseSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
-}
+const parseResponse = (text: string | null): QueueResponse | null =>
+  queueResponseSchema.safeParse(parseJsonOrNull(text ?? '')).data ?? null;
 
 /**
  * Requires four-eyes approval for releases from quarantine, if the policy demands it. One approval covers all messages

@@ -79,6 +79,7 @@ interface QueuedPart extends LocalQueueList {
   readonly spooled?: SpooledMessage;
 }
 
+type RecordedPart = Omit<QueuedPart, 'spooled'>;
 type Outcome = CommandOutcome | 'pending';
 
 const ACTED: Readonly<Record<HeldAct, HeldActRecord['act']>> = {
@@ -196,7 +197,7 @@ export function localQueue(
 
   async function recordAction(
     type: MailAct['type'],
-    { id, sender, recipients }: Pick<QueuedPart, 'id' | 'sender' | 'recipients'>,
+    { id, sender, recipients }: RecordedPart,
     by: Actor,
     pastRule: string | null = null,
   ): Promise<void> {
@@ -207,17 +208,7 @@ export function localQueue(
   }
 
   /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
-  async function recordIfPossible(...args: Parameters<typeof recordAction>): Promise<void> {
-    const [type, { id }, by] = args;
-    await tryRecording(() => recordAction(...args), type, id, by);
-  }
-
-  async function tryRecording(
-    record: () => Promise<unknown>,
-    type: string,
-    id: string,
-    by: Actor,
-  ): Promise<void> {
+  async function tryRecording(record: () => Promise<unknown>, type: string, id: string, by: Actor) {
     try {
       await record();
     } catch (error) {
@@ -225,6 +216,9 @@ export function localQueue(
       log.warn({ type, id, by: by.actor, reason: by.reason, error: error.message }, 'done, not recorded');
     }
   }
+
+  const recordIfPossible = (type: MailAct['type'], part: RecordedPart, by: Actor): Promise<void> =>
+    tryRecording(() => recordAction(type, part, by), type, part.id, by);
 
   async function actOnQueued(
     act: QueuedAction,
@@ -261,11 +255,8 @@ export function localQueue(
     // The spool comes first: what leaves it meanwhile is then in the queue.
     const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
     const args = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
-    const result = await runQueueCommand(
-      layout,
-      { command: 'each', act: COMMANDS[act], ...args },
-      Date.now(),
-    );
+    const command = { command: 'each', act: COMMANDS[act], ...args } as const;
+    const result = await runQueueCommand(layout, command, Date.now());
     return result && sumOf([spooled, result]);
   }
 
@@ -274,14 +265,8 @@ export function localQueue(
     await untilDescribed(layout);
     const mails = queuedList(layout, { ...ANY_QUEUED, domain }, spooled).total;
     const acted = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
-    const record = (): Promise<unknown> =>
-      perform(
-        deps,
-        mailActsDecider,
-        domainQueueStream(domain.toLowerCase()),
-        { type: 'RecordAct', act: acted },
-        by,
-      );
+    const stream = domainQueueStream(domain.toLowerCase());
+    const record = () => perform(deps, mailActsDecider, stream, { type: 'RecordAct', act: acted }, by);
     if (act === 'remove' || act === 'giveBack') await record();
     else await tryRecording(record, act, domain, by);
   }

@@ -3,7 +3,6 @@
  * the day sends the email. Nothing is sent if the quarantine is empty.
  */
 import { existsSync } from 'node:fs';
-import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import {
   type DigestSettings,
@@ -16,7 +15,7 @@ import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { sendInternalNotice } from '#node/mail/protect/notices/system-mail.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldEverywhere, QueueService } from './queue-types.ts';
 
@@ -27,21 +26,18 @@ export type DigestService = Pick<QueueService, 'digest' | 'setDigest'>;
 
 export function digestService(deps: ServiceDeps): DigestService {
   return {
-    digest: async () => (await stateOf(deps)).settings,
+    digest: async () => (await loadState(deps.ledger, heldDigestDecider, HELD_DIGEST_STREAM)).settings,
     async setDigest(settings, by) {
       const external = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (external.length > 0)
         throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${external.join(', ')}.`);
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
-      const command = { type: 'SetHeldDigest' as const, settings, setAt, at: by.atMs };
+      const command = { type: 'SetHeldDigest', settings, setAt } as const;
       await perform(deps, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
     },
   };
 }
-
-const stateOf = async ({ ledger }: Pick<ServiceDeps, 'ledger'>) =>
-  foldStream(heldDigestDecider, await ledger.readStream(HELD_DIGEST_STREAM));
 
 /** Throws for an unknown time zone. */
 function wallTime(atMs: number, zone: string): WallTime {
@@ -58,7 +54,6 @@ function wallTime(atMs: number, zone: string): WallTime {
 
 export interface DigestDeps extends ServiceDeps {
   readonly queue: Pick<QueueService, 'heldEverywhere'>;
-  readonly nowMs: () => number;
 }
 
 /** Sends the day's digest when it is due. */
@@ -68,7 +63,7 @@ export function digestJob(deps: DigestDeps): () => Promise<void> {
   return async () => {
     // On first start, `send` may still be generating the queue key.
     if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
-    const state = await stateOf(deps);
+    const state = await loadState(ledger, heldDigestDecider, HELD_DIGEST_STREAM);
     if (state.settings === null) return;
     const now = wallTime(nowMs(), state.settings.zone);
     if (now.day === emptyDay || !isDigestDue(state, now)) return;

@@ -47,27 +47,17 @@ export function heldRow(layout: Layout, holdId: string): HeldRow | null {
 }
 
 function rowOf({ holdId, spoolId, held }: Known): HeldRow {
-  const {
-    sender,
-    recipients = [],
-    sizeBytes = 0,
-    reason = 'unknown',
-    heldAtMs = 0,
-    rule = null,
-    organisation,
-  } = held ?? {};
-  const kind = heldKindOf({ ...held, isDamaged: isDamaged(holdId) });
   return {
     holdId,
     spoolId,
-    sender: sender ?? '',
-    recipients,
-    sizeBytes,
-    reason,
-    heldAtMs,
-    rule,
-    kind,
-    organisation,
+    sender: held?.sender ?? '',
+    recipients: held?.recipients ?? [],
+    sizeBytes: held?.sizeBytes ?? 0,
+    reason: held?.reason ?? 'unknown',
+    heldAtMs: held?.heldAtMs ?? 0,
+    rule: held?.rule ?? null,
+    kind: heldKindOf({ ...held, isDamaged: isDamaged(holdId) }),
+    organisation: held?.organisation,
   };
 }
 

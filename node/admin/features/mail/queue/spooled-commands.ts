@@ -41,18 +41,11 @@ export async function applyToSpooled(
 ): Promise<CommandOutcome> {
   const { layout, protect } = ports;
   const { spoolId } = mail;
+  const { actor, reason } = by;
   const recipients = waitingIn(mail);
   const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
   const traceAction = (done: HeldActRecord['act']): CommandOutcome => {
-    const record = {
-      act: done,
-      atMs: Date.now(),
-      spoolId,
-      holdId,
-      recipients,
-      by: by.actor,
-      reason: by.reason,
-    };
+    const record = { act: done, atMs: Date.now(), spoolId, holdId, recipients, by: actor, reason };
     ports.journal.write({ event: 'acted', ...record } satisfies HeldActRecord);
     return 'done';
   };

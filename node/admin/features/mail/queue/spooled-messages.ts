@@ -25,15 +25,6 @@ export interface SpooledMessage extends ListedMessage {
   readonly holdId?: string;
 }
 
-export interface SpooledMessages {
-  /** Returns immediately; envelopes that have not been read yet are empty. */
-  known(): SpooledMessage[];
-  /** With a large backlog, each call reads some more envelopes, oldest first. */
-  list(): Promise<SpooledMessage[]>;
-  /** Adds the envelope, if it can be read. */
-  described(mail: SpooledMessage): Promise<SpooledMessage>;
-}
-
 interface SpoolPorts {
   readonly layout: Layout;
   readonly protect: Pick<SpoolCalls, 'waits' | 'envelopes'>;
@@ -50,7 +41,7 @@ interface Cached {
 const orNull = <T>(call: Promise<T>): Promise<T | null> =>
   Promise.race([call.catch(() => null), wait(RESPONSE_MS, null, { ref: false })]);
 
-export function spooledMessages({ layout, protect, traces }: SpoolPorts): SpooledMessages {
+export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
   const cache = new Map<string, Cached>();
   const stampOf = (id: string): number | undefined =>
     statSync(spooledFileOf(layout, id), { throwIfNoEntry: false })?.mtimeMs;
@@ -113,8 +104,10 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
   }
 
   return {
-    known: () => entries(spoolIds(), () => ''),
-    async list() {
+    /** Returns immediately; envelopes that have not been read yet are empty. */
+known: (): SpooledMessage[] => entries(spoolIds(), () => ''),
+    /** With a large backlog, each call reads some more envelopes, oldest first. */
+async list(): Promise<SpooledMessage[]> {
       const state = spoolIds().length > 0 ? await orNull(protect.waits()) : { isPaused: false, waits: [] };
       const waits = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
@@ -136,7 +129,8 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
         state === null ? 'the protect process does not respond' : (waits.get(id) ?? otherwise),
       );
     },
-    async described(mail) {
+    /** Adds the envelope, if it can be read. */
+async described(mail: SpooledMessage): Promise<SpooledMessage> {
       if (mail.held) return mail;
       cache.delete(mail.spoolId);
       await read([mail.spoolId], true);

@@ -224,10 +224,7 @@ function describeHost(host: string, requirement: TlsRequirement | Error | null, 
 }
 
 const worst = (all: readonly WaySafety[]): WaySafety =>
-  all.reduce<WaySafety>(
-    (item, other) => (SAFETIES.indexOf(other) > SAFETIES.indexOf(item) ? other : item),
-    all[0] ?? 'closed',
-  );
+  SAFETIES.findLast((safety) => all.includes(safety)) ?? 'closed';
 
 const DOMAINS_SHOWN = 5_000; // Enough for a large company's partners; half a megabyte.
 const FAULTS_SHOWN = 10;

@@ -6,6 +6,7 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -30,15 +31,8 @@ export interface Webhook {
   readonly trust?: string | undefined;
 }
 
-export interface AlertSenders {
-  /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
-  prepare(channels: readonly AlarmChannel[]): Promise<void>;
-  send(channel: AlarmChannel, messages: readonly AlertMessage[]): Promise<void>;
-}
-
 export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
-  const octets = await keys.openToken({ purpose: 'server-password', token });
-  return JSON.parse(Buffer.from(octets).toString('utf8')) as Webhook;
+  return JSON.parse(await openPassword(keys, token)) as Webhook;
 }
 
 /** Why the channel cannot be used, or null. Alert emails are unencrypted, so they go to internal domains only. */
@@ -47,7 +41,7 @@ export function channelProblem({ models }: SenderDeps, { kind, target }: AlarmCh
   return `the mail domain of ${target} was removed; add it again or change the channel's address`;
 }
 
-export function createAlertSenders(deps: SenderDeps): AlertSenders {
+export function createAlertSenders(deps: SenderDeps) {
   const opened = new Map<string, Webhook>();
   async function webhookOf(token: string): Promise<Webhook> {
     const webhook = opened.get(token) ?? (await openWebhook(deps, token));
@@ -55,12 +49,13 @@ export function createAlertSenders(deps: SenderDeps): AlertSenders {
     return webhook;
   }
   return {
-    async prepare(channels) {
+    /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
+async prepare(channels: readonly AlarmChannel[]): Promise<void> {
       const tokens = channels.flatMap(({ sealed }) => sealed ?? []);
       for (const token of opened.keys()) if (!tokens.includes(token)) opened.delete(token);
       await Promise.allSettled(tokens.map(webhookOf));
     },
-    async send({ kind, target, sealed }, messages) {
+    async send({ kind, target, sealed }: AlarmChannel, messages: readonly AlertMessage[]): Promise<void> {
       if (kind === 'webhook') return post(deps, await webhookOf(sealed ?? ''), messages);
       if (kind === 'syslog') return toSyslog(deps, target, messages);
       return sendAlertEmail(deps, { to: target, subject: headline(messages), lines: linesOf(messages) });

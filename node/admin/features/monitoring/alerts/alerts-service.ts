@@ -10,6 +10,7 @@ import {
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
@@ -30,8 +31,8 @@ export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'le
   readonly trusted?: { readonly base64: string } | null | undefined;
 }
 
-export interface AlarmsDeps extends ServiceDeps {
-  readonly alarmWatch: AlertMonitor;
+export interface AlertsDeps extends ServiceDeps {
+  readonly alertMonitor: AlertMonitor;
 }
 
 type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;
@@ -42,8 +43,8 @@ const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', 
 
 export type AlertsService = ReturnType<typeof alertsService>;
 
-export function alertsService(deps: AlarmsDeps) {
-  const { models, alarmWatch } = deps;
+export function alertsService(deps: AlertsDeps) {
+  const { models, alertMonitor } = deps;
   function requireChannel(name: string): AlarmChannel {
     const channel = models.alarmChannels.all().find((item) => item.name === name);
     if (channel) return channel;
@@ -54,7 +55,7 @@ export function alertsService(deps: AlarmsDeps) {
       models.alarmChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
         // Delivery results are not in the event log.
-        const health = deps.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
+        const health = deps.past ? { sentAtMs: null, failure: null } : alertMonitor.health(channel);
         return { name, kind, target, least, ...health };
       }),
     /** Adds the channel, or updates the one with this name. */
@@ -66,25 +67,21 @@ export function alertsService(deps: AlarmsDeps) {
         deps,
         alarmChannelsDecider,
         ALARM_CHANNELS_STREAM,
-        { type: 'SetAlarmChannel', channel, at: by.atMs },
+        { type: 'SetAlarmChannel', channel },
         by,
       );
     },
     async removeChannel(request: { name: string }, by: Actor) {
-      const command = {
-        type: 'RemoveAlarmChannel',
-        name: requireChannel(request.name).name,
-        at: by.atMs,
-      } as const;
+      const command = { type: 'RemoveAlarmChannel', name: requireChannel(request.name).name } as const;
       await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
     /** Sends from this gateway. `problem` is null on success. */
     test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
-      problem: await alarmWatch.test(requireChannel(name)),
+      problem: await alertMonitor.test(requireChannel(name)),
     }),
     /** Newest first. */
     history: async (): Promise<readonly PastAlarm[]> =>
-      alarmWatch
+      alertMonitor
         .history()
         .map(({ alarm, sinceMs, endedAtMs }) => ({ ...alarm, sinceMs, endedAtMs }))
         .reverse(),
@@ -151,6 +148,5 @@ async function sealedWebhook(
   // Sealing the same value again would look like a change.
   const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;
   if (known && JSON.stringify(before) === text) return known;
-  const sealed = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(text, 'utf8') });
-  return { target: url.origin, sealed };
+  return { target: url.origin, sealed: await sealPassword(deps.keys, text) };
 }

@@ -2,13 +2,13 @@
 
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
-import type { AlarmsDeps } from './alerts-service.ts';
+import type { AlertsDeps } from './alerts-service.ts';
 
-export function channelAlerts({ models, layout, alarmWatch }: AlarmsDeps): AlertSource {
+export function channelAlerts({ models, layout, alertMonitor }: AlertsDeps): AlertSource {
   return () => {
     const alerts = models.alarmChannels.all().flatMap((channel): Alert[] => {
       const { name } = channel;
-      const problem = alarmWatch.health(channel).failure?.problem;
+      const problem = alertMonitor.health(channel).failure?.problem;
       return problem === undefined ? [] : [createAlert('amber', 'alarm-channel-failing', { name, problem })];
     });
     const problem = syslogProblem(layout);

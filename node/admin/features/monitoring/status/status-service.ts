@@ -70,7 +70,7 @@ export function statusService(
         ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
-        log: hasLedger ? await logStatus(deps) : null,
+        log: hasLedger ? await logStatus() : null,
         spool: {
           waiting: countOf(layout.spoolReady, '.sgf'),
           held: held.length + quarantined,
@@ -120,9 +120,9 @@ export function statusService(
     return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
 
-  async function logStatus({ ledger: from }: Pick<ServiceDeps, 'ledger'>): Promise<GatewayStatus['log']> {
+  async function logStatus(): Promise<GatewayStatus['log']> {
     try {
-      const [status, head] = await Promise.all([from.status(), ledger.head()]);
+      const [status, head] = await Promise.all([ledger.status(), ledger.head()]);
       return {
         mode: status.mode,
         head: head.position.toString(),
@@ -171,10 +171,7 @@ function withPdfWaits(pipeline: PipelineState, held: ReturnType<typeof heldMails
 /** `receive` reports this through a file, its only channel to this process. */
 function spoolIsBroken(layout: Layout): boolean {
   try {
-    const reported = JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')) as {
-      state?: string;
-    };
-    return reported.state === 'broken';
+    return JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')).state === 'broken';
   } catch {
     return false; // Not reported yet.
   }
@@ -196,14 +193,10 @@ const approvalsWaiting = (approvals: ReadModels['approvals']): number =>
  */
 function unboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ignoredSettings'] {
   const known = models.organisations.names();
-  return settings.receive.listeners.flatMap(({ organisation, name }) =>
-    organisation === undefined || known.includes(organisation)
-      ? []
-      : [
-          {
-            place: `receive.listeners, ${name}: organisation`,
-            problem: `there is no organisation '${organisation}'; mail received there is not signed`,
-          },
-        ],
-  );
+  return settings.receive.listeners
+    .filter(({ organisation }) => organisation !== undefined && !known.includes(organisation))
+    .map(({ organisation, name }) => ({
+      place: `receive.listeners, ${name}: organisation`,
+      problem: `there is no organisation '${organisation}'; mail received there is not signed`,
+    }));
 }

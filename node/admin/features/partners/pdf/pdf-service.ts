@@ -89,7 +89,7 @@ export interface PairAddresses {
 
 export type PdfService = ReturnType<typeof pdfService>;
 
-export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number }) {
+export function pdfService(deps: ServiceDeps) {
   const { pdf } = deps.models;
   const namesOf = ({ sender, recipient }: PairAddresses): PairAddresses => ({
     sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
@@ -120,27 +120,24 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
     ): Promise<{ readonly password: string }> {
       const { sender, recipient } = requirePair(names);
       const stream = pdfPairStream(sender, recipient);
-      const command = { type: 'ShowPdfPassword', password: number, at: by.atMs } as const;
+      const command = { type: 'ShowPdfPassword', password: number } as const;
       const { version: showing } = await perform(deps, pdfPairDecider, stream, command, by);
-      const pending = deps.keys.showPdfPassword({ stream, showing });
-      const password = await pending.catch(throwRefusal);
-      return { password };
+      return { password: await deps.keys.showPdfPassword({ stream, showing }).catch(throwRefusal) };
     },
     /** The next PDF creates a new password. */
     async reset(names: PairAddresses, by: Actor) {
       const { sender, recipient } = requirePair(names);
-      const command = { type: 'VoidPdfPassword', by: 'operator', at: by.atMs } as const;
+      const command = { type: 'VoidPdfPassword', by: 'operator' } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     /** Sends the password to the sender again. */
     async resendNotice(names: PairAddresses, by: Actor) {
       const { sender, recipient } = requirePair(names);
-      const command = { type: 'AskPdfNotice', at: by.atMs } as const;
-      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
+      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), { type: 'AskPdfNotice' }, by);
     },
     async unlock(names: PairAddresses, by: Actor) {
       const { sender, recipient } = requirePair(names);
-      const command = { type: 'UnlockPdfAccount', at: by.atMs } as const;
+      const command = { type: 'UnlockPdfAccount' } as const;
       await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },
     statistics: async () => statisticsOf(rows(), allPairs(deps), deps.nowMs()),
@@ -152,7 +149,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
     },
     async setPolicy({ policy }: { policy: PdfPolicy }, by: Actor) {
       const hasWebmail = deps.models.webmail.policy.url !== null;
-      const command = { type: 'SetPdfPolicy', policy, hasWebmail, at: by.atMs } as const;
+      const command = { type: 'SetPdfPolicy', policy, hasWebmail } as const;
       await perform(deps, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
     },
     /** By mail domain; `*` is the default. */
@@ -160,7 +157,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
     async setTemplate({ domain: text, template }: { domain: string; template: TemplateRecord }, by: Actor) {
       const domain = templateDomain(deps, text);
-      const command = { type: 'SetPdfTemplate', domain, template, at: by.atMs } as const;
+      const command = { type: 'SetPdfTemplate', domain, template } as const;
       await perform(deps, templateDecider, templateStream(domain), command, by);
     },
     /** Renders a template, which need not be saved. */
@@ -170,8 +167,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       return templatePreview(request, deps.nowMs());
     },
     async removeTemplate({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'RemovePdfTemplate', at: by.atMs } as const;
-      await perform(deps, templateDecider, templateStream(domain), command, by);
+      await perform(deps, templateDecider, templateStream(domain), { type: 'RemovePdfTemplate' }, by);
     },
   };
 }
@@ -200,7 +196,7 @@ function allPairs({ models }: ServiceDeps): PdfPair[] {
   ];
 }
 
-function rowOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPair): PdfPairRow {
+function rowOf(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
   const { pdf } = deps.models;
   const { sender, recipient, passwords } = pair;
   const nowMs = deps.nowMs();
@@ -225,7 +221,7 @@ function rowOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPa
   };
 }
 
-function detailOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPair): PdfPairDetail {
+function detailOf(deps: ServiceDeps, pair: PdfPair): PdfPairDetail {
   const history = pair.passwords.map(({ version, origin, since, until, expiresAt, handedOver }) => {
     return { number: version, origin, sinceMs: since, untilMs: until, expiresAtMs: expiresAt, handedOver };
   });

@@ -17,6 +17,13 @@ import {
 const name = line(40);
 const address = line(320).min(3);
 
+const changeWithNewPassword = change({
+  access: 'partners',
+  scope: 'gateway',
+  discloses: { recordedAs: 'WebmailPasswordReset' },
+  dangerous: true,
+});
+
 export const webmailRouter = router({
   servers: read({
     access: 'mail-flow',
@@ -56,20 +63,10 @@ export const webmailRouter = router({
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.services.webmail.history(input)),
   /** Returns the new password after recording the reset and its reason. */
-  resetPassword: change({
-    access: 'partners',
-    scope: 'gateway',
-    discloses: { recordedAs: 'WebmailPasswordReset' },
-    dangerous: true,
-  })
+  resetPassword: changeWithNewPassword
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.resetPassword)),
-  reopen: change({
-    access: 'partners',
-    scope: 'gateway',
-    discloses: { recordedAs: 'WebmailPasswordReset' },
-    dangerous: true,
-  })
+  reopen: changeWithNewPassword
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.reopen)),
   close: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })

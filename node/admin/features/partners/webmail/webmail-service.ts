@@ -20,15 +20,16 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   awaitReadModels,
   matches,
-  metaOf,
   paginate,
   perform,
   refusal,
   type ServiceDeps,
   throwRefusal,
+  type Undated,
 } from '#node/admin/server/api/service-deps.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
@@ -121,25 +122,24 @@ export type WebmailService = ReturnType<typeof webmailService>;
 
 export function webmailService(deps: WebmailDeps) {
   const { models, keys, layout, traces, settings } = deps;
-  const sealed = (secret: string): Promise<string> =>
-    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
-  const send = async (name: string, command: WebmailServerCommand, by: Actor): Promise<void> => {
+  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
+  const send = async (name: string, command: Undated<WebmailServerCommand>, by: Actor): Promise<void> => {
     await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
   };
-  const { webmail, pdf } = deps.models;
+  const { webmail, pdf } = models;
   /** Resets or reopens an account, and returns its new password. */
   async function withNewPassword(
     make: typeof resetAccount,
     address: string,
     by: Actor,
   ): Promise<{ password: string }> {
-    const done = await make(deps, addressOf(address), pdf.policy, metaOf(by)).catch(throwRefusal);
+    const done = await make(deps, addressOf(address), pdf.policy, by).catch(throwRefusal);
     if (done.kind === 'refused') throw refusal(done.refusal);
     await awaitReadModels(deps);
     return { password: done.password };
   }
   async function changeAccount(change: typeof closeAccount, address: string, by: Actor): Promise<void> {
-    const done = await change(deps, addressOf(address), metaOf(by)).catch(throwRefusal);
+    const done = await change(deps, addressOf(address), by).catch(throwRefusal);
     if (done.kind === 'refused') throw refusal(done.refusal);
     await awaitReadModels(deps);
   }
@@ -196,7 +196,7 @@ export function webmailService(deps: WebmailDeps) {
       const result = await recallMessage(
         { ...deps, node: settings.node },
         { ...message, by: 'operator' },
-        metaOf(by),
+        by,
       ).catch(throwRefusal);
       if (result !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[result]);
     },
@@ -221,13 +221,12 @@ export function webmailService(deps: WebmailDeps) {
         secret: await sealed(secret),
         key: await sealed(key),
       };
-      await send(name, { type: 'AddWebmailServer', name, server, at: by.atMs }, by);
+      await send(name, { type: 'AddWebmailServer', name, server }, by);
     },
-    removeServer: ({ name }: { name: string }, by: Actor) =>
-      send(name, { type: 'RemoveWebmailServer', at: by.atMs }, by),
+    removeServer: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveWebmailServer' }, by),
     policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
     async setPolicy({ policy }: { policy: WebmailPolicy }, by: Actor) {
-      const command = { type: 'SetWebmailPolicy', policy, at: by.atMs } as const;
+      const command = { type: 'SetWebmailPolicy', policy } as const;
       await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
     },
   };

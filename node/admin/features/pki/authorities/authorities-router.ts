@@ -16,14 +16,17 @@ const fileOf = ({ base64, password }: z.infer<typeof keyFile>) => ({
   password,
 });
 
+/** A query about CAs that the certificate pages need too. */
+export const readAuthorities = read({
+  access: 'authorities',
+  alsoIn: ['certificates'],
+  scope: 'gateway',
+  past: true,
+  discloses: 'nothing',
+});
+
 export const authoritiesRouter = router({
-  list: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.authorities.list()),
+  list: readAuthorities.query(({ ctx }) => ctx.services.authorities.list()),
 
   createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
@@ -70,13 +73,7 @@ export const authoritiesRouter = router({
     .input(z.strictObject({ address: line(320).min(3), reason }))
     .mutation(forwardTo((services) => services.authorities.requestForPerson)),
 
-  requests: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.authorities.requests()),
+  requests: readAuthorities.query(({ ctx }) => ctx.services.authorities.requests()),
 
   requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))

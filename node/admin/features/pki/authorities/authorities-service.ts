@@ -13,7 +13,6 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import {
   awaitReadModels,
   clockOf,
-  metaOf,
   perform,
   refusal,
   type ServiceDeps,
@@ -84,7 +83,7 @@ export interface WaitingRequest {
 export interface AuthoritiesDeps extends ServiceDeps {
   readonly authority: CertificateAuthority;
   /** Queries all gateways for the CAs they have seen in mail. */
-  readonly askGateways: QueryGateways;
+  readonly queryGateways: QueryGateways;
 }
 
 /** Methods for the CAs that any gateway has seen in signed mail and that await a trust decision. */
@@ -108,13 +107,13 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
 }
 
 /** Most recently seen first. */
-async function undecidedIn({ askGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
+async function undecidedIn({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256 }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
     return isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked';
   };
-  const seenBy = (await askGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
+  const seenBy = (await queryGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
   const all = new Map<string, SeenAuthority>();
   for (const item of seenBy.flatMap(({ authorities = [] }) => authorities)) {
     const other = all.get(item.sha256);
@@ -183,7 +182,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
     async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
-      const ids = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
+      const ids = await deps.authority.createIssuing(purpose, by).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyAway() : toRefusal(error);
       });
       await awaitReadModels(deps);
@@ -194,17 +193,17 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
       const action = { act: 'take-root-key', about: {} } as const;
       return withApproval(deps, action, by, async () => {
-        const bytes = await done(rootKey.save(password, metaOf(by)));
+        const bytes = await done(rootKey.save(password, by));
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
       });
     },
     /** Destroys the root's private key on all gateways. The given file must contain that key. */
     async removeKey(file: KeyFileRequest, by: Actor) {
-      await done(rootKey.remove(file, metaOf(by)));
+      await done(rootKey.remove(file, by));
     },
     /** Loads the offline root key into this gateway's memory until the returned time. */
     async lendKey(file: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }> {
-      return { untilMs: await done(rootKey.lend(file, metaOf(by))) };
+      return { untilMs: await done(rootKey.lend(file, by)) };
     },
     /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly WaitingRequest[]> =>
@@ -213,7 +212,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
       const address = addressOf(request.address);
       const name = deps.models.people.person(address)?.name ?? '';
-      const done = await authority.requestForPerson({ address, name }, metaOf(by)).catch(throwRefusal);
+      const done = await authority.requestForPerson({ address, name }, by).catch(throwRefusal);
       if (done.kind === 'refused') {
         throw refusal(done.refusal === 'not-our-domain' ? 'not-ours' : done.refusal);
       }
@@ -221,12 +220,11 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       return { pem: requestPem(done.request) };
     },
     async requestAuthority(by: Actor): Promise<WaitingRequest> {
-      const request = await authority.requestAuthority(metaOf(by)).catch(throwRefusal);
+      const request = await authority.requestAuthority(by).catch(throwRefusal);
       return toPendingRequest(request);
     },
     async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
-      const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };
-      await perform(deps, issuingDecider, ISSUING_STREAM, command, by);
+      await perform(deps, issuingDecider, ISSUING_STREAM, { type: 'DropAuthorityRequest', authorityId }, by);
     },
     /** Installs the externally signed certificate and its chain, from PEM, DER or P7B. */
     async installAuthority(
@@ -237,7 +235,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       if (certificates.length === 0) {
         throw new AdminRefusal('malformed', 'There is no certificate in this file.');
       }
-      const result = await authority.installAuthority(certificates, metaOf(by)).catch(throwRefusal);
+      const result = await authority.installAuthority(certificates, by).catch(throwRefusal);
       if (result.kind === 'refused') throw new AdminRefusal('not-allowed', result.why);
       await awaitReadModels(deps);
       return { authorityId: result.authorityId };

@@ -7,6 +7,7 @@ import {
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { readAuthorities } from './authorities-router.ts';
 
 const domain = line(253).min(1);
 const perMinute = z.number().int().min(1).max(10_000).nullable().default(null);
@@ -44,13 +45,7 @@ const plan = z.strictObject({
 });
 
 export const issuanceRouter = router({
-  profiles: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.issuance.profiles()),
+  profiles: readAuthorities.query(({ ctx }) => ctx.services.issuance.profiles()),
 
   setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, profile, reason }))
@@ -60,13 +55,7 @@ export const issuanceRouter = router({
     .input(z.strictObject({ domain, reason }))
     .mutation(forwardTo((services) => services.issuance.removeProfile)),
 
-  reissue: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.issuance.reissue()),
+  reissue: readAuthorities.query(({ ctx }) => ctx.services.issuance.reissue()),
 
   countReissue: read({ access: 'authorities', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ scope }))

@@ -1,6 +1,5 @@
 /** Certificate profiles and bulk reissue for the admin server. */
 
-import { foldStream } from '#domain/kernel/decider.ts';
 import {
   ALL_DOMAINS,
   type CertificateProfile,
@@ -15,10 +14,11 @@ import {
 } from '#domain/pki/certificates/reissue.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, refusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
 
 export interface ProfileRow {
@@ -45,20 +45,22 @@ export type IssuanceService = ReturnType<typeof issuanceService>;
 
 export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
-  const currentState = async (): Promise<Reissue> =>
-    foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
+  const currentState = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
   const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
     [...peopleToReissue(models, scope, before, issuedAt)].length;
-  const send = (command: Parameters<typeof reissueDecider.decide>[0], by: Parameters<typeof perform>[4]) =>
-    perform(deps, reissueDecider, REISSUE_STREAM, command, by);
+  const send = async (
+    command: Undated<Parameters<typeof reissueDecider.decide>[0]>,
+    by: Actor,
+  ): Promise<void> => {
+    await perform(deps, reissueDecider, REISSUE_STREAM, command, by);
+  };
 
   return {
     async profiles(): Promise<readonly ProfileRow[]> {
       const domains = [ALL_DOMAINS, ...[...models.people.domains()].map(({ domain }) => domain)];
       const rows = await Promise.all(
         domains.map(async (domain): Promise<ProfileRow[]> => {
-          const stored = await ledger.readStream(profileStream(domain));
-          const profile = foldStream(certificateProfileDecider, stored);
+          const profile = await loadState(ledger, certificateProfileDecider, profileStream(domain));
           return profile ? [{ domain, profile }] : [];
         }),
       );
@@ -73,11 +75,11 @@ export function issuanceService(deps: ServiceDeps) {
           'Enter the registration number with its scheme and country, as in NTRNL-12345678 or VATDE-123456789.',
         );
       }
-      const command = { type: 'SetCertificateProfile' as const, domain, profile, at: by.atMs };
+      const command = { type: 'SetCertificateProfile', domain, profile } as const;
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
     async removeProfile({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'RemoveCertificateProfile' as const, at: by.atMs };
+      const command = { type: 'RemoveCertificateProfile' } as const;
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
     /** The running or most recent reissue; null if there has been none. */
@@ -102,20 +104,17 @@ export function issuanceService(deps: ServiceDeps) {
       if (people === 0) throw refusal('nobody-to-do');
       const about = { scope: scopeLabel(scope), people: String(people) };
       await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
-        send({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
+        send({ type: 'BeginReissue', plan, people }, by),
       );
     },
-    async pauseReissue(by: Actor) {
-      await send({ type: 'PauseReissue', after: 'operator', at: by.atMs }, by);
-    },
-    async resumeReissue({ perMinute }: { perMinute: number | null }, by: Actor) {
-      await send({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
-    },
+    pauseReissue: (by: Actor) => send({ type: 'PauseReissue', after: 'operator' }, by),
+    resumeReissue: ({ perMinute }: { perMinute: number | null }, by: Actor) =>
+      send({ type: 'ResumeReissue', perMinute }, by),
     /** Certificates already issued are kept; nothing further is revoked. */
     async cancelReissue(by: Actor) {
       const state = await currentState();
       const done = state.status === 'none' ? 0 : progressOf(state, countRemaining).done;
-      await send({ type: 'EndReissue', done, failed: [], cancelled: true, at: by.atMs }, by);
+      await send({ type: 'EndReissue', done, failed: [], cancelled: true }, by);
     },
   };
 }

@@ -1,17 +1,12 @@
 /** Procedures for external CAs that issue our users' certificates automatically. */
 import { z } from 'zod';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
+import { readAuthorities } from './authorities-router.ts';
 
 const domain = line(253).min(1);
 
 export const issuersRouter = router({
-  list: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.issuers.list()),
+  list: readAuthorities.query(({ ctx }) => ctx.services.issuers.list()),
 
   set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(

@@ -13,9 +13,9 @@ import {
 import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   awaitReadModels,
-  metaOf,
   perform,
   refusal,
   type ServiceDeps,
@@ -61,7 +61,6 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
-  readonly nowMs: () => number;
 }
 
 export type IssuersService = ReturnType<typeof issuersService>;
@@ -87,8 +86,7 @@ export function issuersService(deps: Deps) {
   const issuerAt = (domain: string, url: string): ExternalIssuer | undefined =>
     externalIssuing.issuers.find((item) => item.domain === domain && item.url === url);
 
-  const sealedSecret = (secret: string): Promise<string> =>
-    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
+  const sealedSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
   /** Keeps the account key, because pending orders belong to it. */
   async function accountOf({ domain, contact }: IssuerChange, url: string): Promise<AcmeAccount> {
@@ -135,11 +133,11 @@ export function issuersService(deps: Deps) {
         ...(protocol === 'acme' && { account: await accountOf(change, url) }),
         ...(identity && { identity }),
       };
-      const command = { type: 'SetExternalIssuer', ...issuer, at: by.atMs } as const;
+      const command = { type: 'SetExternalIssuer', ...issuer } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     async remove({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'RemoveExternalIssuer', domain, at: by.atMs } as const;
+      const command = { type: 'RemoveExternalIssuer', domain } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     /** Requests a user's certificate now and activates it. */
@@ -154,13 +152,9 @@ export function issuersService(deps: Deps) {
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
       const ports = { ...deps, seen: () => awaitReadModels(deps) };
-      const result = await requestFromIssuer(
-        ports,
-        caSettingsOf(deps.settings),
-        issuer,
-        person,
-        metaOf(by),
-      ).catch(throwRefusal);
+      const result = await requestFromIssuer(ports, caSettingsOf(deps.settings), issuer, person, by).catch(
+        throwRefusal,
+      );
       await awaitReadModels(deps);
       if (result.kind !== 'not-possible') return result;
       throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);

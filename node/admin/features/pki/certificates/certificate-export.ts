@@ -10,7 +10,7 @@ import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { kindOf } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
-import { findCertificate } from './known-certificates.ts';
+import { findCertificate, fingerprintIn } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
@@ -72,7 +72,7 @@ export async function exportFile(
   { models }: ServiceDeps,
   { id, format }: { id: string; format: ExportFormat },
 ): Promise<ExportedFile> {
-  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const fingerprint = fingerprintIn(id);
   const known = findCertificate(models, fingerprint);
   if (known) {
     const certificate = readCertificate(fromBase64Url(known.facts.der));
@@ -83,16 +83,10 @@ export async function exportFile(
   const publicKey = partner?.facts.publicKey ?? models.ownKeys.ofFingerprint(fingerprint)?.facts.publicKey;
   if (!publicKey) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
   const bytes = fromBase64Url(publicKey);
-  if (format === 'openpgp-binary') {
-    return { fileName: `${fingerprint.slice(-16)}.gpg`, mediaType: 'application/pgp-keys', bytes };
-  }
-  if (format === 'openpgp-armored') {
-    return {
-      fileName: `${fingerprint.slice(-16)}.asc`,
-      mediaType: 'application/pgp-keys',
-      bytes: (await openPgpKeys()).armourKeys([bytes]),
-    };
-  }
+  const [name, mediaType] = [fingerprint.slice(-16), 'application/pgp-keys'];
+  if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
+  if (format === 'openpgp-armored')
+    return { fileName: `${name}.asc`, mediaType, bytes: (await openPgpKeys()).armourKeys([bytes]) };
   throw new AdminRefusal('not-exportable', 'This format is not available for OpenPGP keys.');
 }
 

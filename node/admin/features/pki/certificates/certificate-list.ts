@@ -11,7 +11,7 @@ import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
 import type { CertificateRow, Conflict } from './certificates-types.ts';
-import { ownAuthorities } from './known-certificates.ts';
+import { fingerprintIn, ownAuthorities } from './known-certificates.ts';
 
 /** A list entry with its sort fields. */
 type Entry = { readonly address: string; readonly notAfterMs: number | null } & (
@@ -141,7 +141,7 @@ export async function listConflicts(
 }
 
 async function rowById({ models }: ServiceDeps, id: string, rows: RowDeps): Promise<CertificateRow | null> {
-  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const fingerprint = fingerprintIn(id);
   const certificate = models.certificates.get(fingerprint);
   if (certificate) return certificateRow(certificate, rows);
   const key = models.partnerKeys.get(fingerprint);

@@ -1,4 +1,6 @@
 /** Builds the admin API's rows from the certificates and OpenPGP keys in the read models. */
+
+import type { AsymmetricKeyDetails } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -83,11 +85,6 @@ async function withTimeout<T>(work: Promise<T>, timeoutMs: number | undefined): 
   return Promise.race([work, promise]).finally(() => clearTimeout(timer));
 }
 
-interface KeyDetails {
-  readonly modulusLength?: number;
-  readonly namedCurve?: string;
-}
-
 /** The curve names used by profiles and OpenPGP keys, by their OpenSSL name. */
 const NIST_NAMES: Readonly<Record<string, string>> = {
   prime256v1: 'P-256',
@@ -95,7 +92,7 @@ const NIST_NAMES: Readonly<Record<string, string>> = {
   secp521r1: 'P-521',
 };
 
-function algorithmText(type: string | undefined, details: KeyDetails | undefined): string {
+function algorithmText(type: string | undefined, details: AsymmetricKeyDetails | undefined): string {
   if (type === 'rsa' || type === 'rsa-pss') return `RSA ${details?.modulusLength ?? ''}`.trim();
   if (type === 'ec') return NIST_NAMES[details?.namedCurve ?? ''] ?? details?.namedCurve ?? 'EC';
   return type?.replace(/^ml-.*/, (name) => name.toUpperCase()) ?? 'unknown';

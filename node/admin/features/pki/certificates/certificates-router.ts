@@ -17,7 +17,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import type { ExportedFile } from './certificates-types.ts';
+import { type ExportedFile, REVOCATION_REASONS } from './certificates-types.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // About 5,000 certificates; split larger imports.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
@@ -26,10 +26,13 @@ const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
 
 const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'a certificate or key ID');
 
+const password = z.string().max(PASSWORD_CHARS_MAX).default('');
+const address = line(320).min(3);
+
 const file = z.strictObject({
   fileName: line(FILE_NAME_CHARS_MAX),
   base64: z.base64().max(FILE_BASE64_MAX),
-  password: z.string().max(PASSWORD_CHARS_MAX).default(''),
+  password,
 });
 
 const asBase64 = (file: ExportedFile) => ({
@@ -38,14 +41,16 @@ const asBase64 = (file: ExportedFile) => ({
   base64: Buffer.from(file.bytes).toString('base64'),
 });
 
+const readCertificates = read({
+  access: 'certificates',
+  alsoIn: ['authorities', 'private-keys'],
+  scope: 'organisation',
+  past: true,
+  discloses: 'nothing',
+});
+
 export const certificatesRouter = router({
-  list: read({
-    access: 'certificates',
-    alsoIn: ['authorities', 'private-keys'],
-    scope: 'organisation',
-    past: true,
-    discloses: 'nothing',
-  })
+  list: readCertificates
     .input(
       z.strictObject({
         ...pageInput('address', 'notAfterMs'),
@@ -55,19 +60,11 @@ export const certificatesRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.certificates.list(input)),
 
-  get: read({
-    access: 'certificates',
-    alsoIn: ['authorities', 'private-keys'],
-    scope: 'organisation',
-    past: true,
-    discloses: 'nothing',
-  })
-    .input(z.strictObject({ id }))
-    .query(async ({ ctx, input }) => {
-      const found = await ctx.services.certificates.get(input.id);
-      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
-      return found;
-    }),
+  get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
+    const found = await ctx.services.certificates.get(input.id);
+    if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
+    return found;
+  }),
 
   /** A mutation only because the file must be sent by POST. */
   look: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
@@ -114,28 +111,13 @@ export const certificatesRouter = router({
     dangerous: true,
     approval: 'export-private-key',
   })
-    .input(
-      z.strictObject({
-        id,
-        password: z.string().max(PASSWORD_CHARS_MAX).default(''),
-        reason,
-      }),
-    )
-    .mutation(async ({ ctx, input }) =>
-      asBase64(
-        await ctx.services.certificates.exportPrivate(
-          { id: input.id, password: input.password },
-          actorOf(ctx, input.reason),
-        ),
-      ),
+    .input(z.strictObject({ id, password, reason }))
+    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
+      asBase64(await ctx.services.certificates.exportPrivate(request, actorOf(ctx, why))),
     ),
 
   conflicts: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
-    .input(
-      z.strictObject({
-        ...pageInput('address'),
-      }),
-    )
+    .input(z.strictObject(pageInput('address')))
     .query(({ ctx, input }) => ctx.services.certificates.conflicts(input)),
 
   endings: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
@@ -158,7 +140,7 @@ export const certificatesRouter = router({
     .mutation(forwardTo((services) => services.certificates.chooseOwnerNotices)),
 
   recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
-    .input(z.strictObject({ address: line(320).min(3) }))
+    .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.services.certificates.recoverable(input)),
 
   recover: change({
@@ -169,9 +151,9 @@ export const certificatesRouter = router({
   })
     .input(
       z.strictObject({
-        address: line(320).min(3),
+        address,
         keyIds: z.array(line(128).min(1)).min(1).max(KEYS_MAX),
-        password: z.string().max(PASSWORD_CHARS_MAX).default(''),
+        password,
         reason,
       }),
     )
@@ -194,13 +176,7 @@ export const certificatesRouter = router({
     .input(
       z.strictObject({
         id,
-        why: z.enum([
-          'unspecified',
-          'keyCompromise',
-          'affiliationChanged',
-          'superseded',
-          'cessationOfOperation',
-        ]),
+        why: z.enum(REVOCATION_REASONS),
         reason,
       }),
     )
@@ -220,16 +196,14 @@ export const certificatesRouter = router({
     dangerous: true,
   })
     .input(z.strictObject({ id, reason }))
-    .mutation(async ({ ctx, input }) =>
-      asBase64(
-        await ctx.services.certificates.exportRevocation({ id: input.id }, actorOf(ctx, input.reason)),
-      ),
+    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
+      asBase64(await ctx.services.certificates.exportRevocation(request, actorOf(ctx, why))),
     ),
 
   chooseProfile: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
-        address: line(320).min(3),
+        address,
         profile: z.union([
           z.enum(PROFILE_NAMES),
           z.templateLiteral(['own-', z.string().regex(/^[a-z0-9-]{1,40}$/)]),
@@ -242,11 +216,11 @@ export const certificatesRouter = router({
     .mutation(forwardTo((services) => services.certificates.chooseProfile)),
 
   assign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ id, to: line(320).min(3), reason }))
+    .input(z.strictObject({ id, to: address, reason }))
     .mutation(forwardTo((services) => services.certificates.assign)),
 
   unassign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ id, to: line(320).min(3), reason }))
+    .input(z.strictObject({ id, to: address, reason }))
     .mutation(forwardTo((services) => services.certificates.unassign)),
 
   chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
@@ -259,12 +233,6 @@ export const certificatesRouter = router({
     discloses: 'nothing',
     storesResponse: true,
   })
-    .input(
-      z.strictObject({
-        address: line(320).min(3),
-        technology: z.enum(['smime', 'openpgp']),
-        reason: optionalReason,
-      }),
-    )
+    .input(z.strictObject({ address, technology: z.enum(['smime', 'openpgp']), reason: optionalReason }))
     .mutation(forwardTo((services) => services.certificates.createKeys)),
 });

@@ -1,6 +1,5 @@
 /** Keys and certificates: search, import, export, trust, revocation and creation. */
 
-import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
@@ -14,7 +13,6 @@ import {
   awaitReadModels,
   clockOf,
   matches,
-  metaOf,
   paginate,
   perform,
   refusal,
@@ -25,6 +23,7 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { type ExpiryRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile, exportMany } from './certificate-export.ts';
@@ -47,7 +46,7 @@ import type {
 import { createKeys, renewOwnKey } from './create-keys.ts';
 import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
 import { recoverKeys } from './key-recovery.ts';
-import { findCertificate, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
+import { findCertificate, fingerprintIn, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
 import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
 import { exportPrivateKey, staysInHsm } from './private-export.ts';
 import { recoverableKeys } from './recoverable-keys.ts';
@@ -60,6 +59,8 @@ export interface CertificatesDeps extends ServiceDeps {
   readonly judge: CertificateValidator;
   readonly authority: CertificateAuthority;
 }
+
+type ExpiryRequest = PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean };
 
 export type CertificatesService = ReturnType<typeof certificatesService>;
 
@@ -104,15 +105,7 @@ export function certificatesService(deps: CertificatesDeps) {
     conflicts: (request: PageRequest) =>
       listConflicts(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /** Items that expire within `days` or expired recently, earliest first. `routine` includes those that renew automatically. */
-    async endings({
-      days,
-      whose,
-      routine,
-      search,
-      ...request
-    }: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean }): Promise<
-      Page<ExpiryRow>
-    > {
+    async endings({ days, whose, routine, search, ...request }: ExpiryRequest): Promise<Page<ExpiryRow>> {
       const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;
       const rows = listExpiries(deps, nowMs, untilMs).filter(
@@ -127,11 +120,11 @@ export function certificatesService(deps: CertificatesDeps) {
     },
     /** Whether owners are notified by email of expiring keys that the gateway cannot renew. */
     async ownerNotices(): Promise<{ readonly wanted: boolean }> {
-      const { wanted } = foldStream(ownerNoticeDecider, await deps.ledger.readStream(OWNER_NOTICE_STREAM));
+      const { wanted } = await loadState(deps.ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM);
       return { wanted };
     },
     async chooseOwnerNotices({ wanted }: { wanted: boolean }, by: Actor) {
-      const command = { type: 'ChooseOwnerNotices' as const, wanted, at: by.atMs };
+      const command = { type: 'ChooseOwnerNotices', wanted } as const;
       await perform(deps, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
     },
     /** All keys that have ever been able to decrypt an address's mail, its own first. */
@@ -145,28 +138,28 @@ export function certificatesService(deps: CertificatesDeps) {
       { id, trust, publicly = false }: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
       by: Actor,
     ) {
-      const known = models.certificates.get(fingerprintOf(id));
+      const known = models.certificates.get(fingerprintIn(id));
       if (known) return trustCertificate(deps, known, trust, by);
-      const key = models.partnerKeys.get(fingerprintOf(id));
+      const key = models.partnerKeys.get(fingerprintIn(id));
       if (!key) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
       await trustPartnerKey(deps, key, { trust, publicly }, by);
     },
     async revoke({ id, reason }: { id: string; reason: RevocationReason }, by: Actor) {
-      if (models.certificates.get(fingerprintOf(id))) {
-        await requireNotIssuing(deps, fingerprintOf(id));
-        const done = await deps.authority.revoke(fingerprintOf(id), reason, metaOf(by)).catch(throwRefusal);
+      if (models.certificates.get(fingerprintIn(id))) {
+        await requireNotIssuing(deps, fingerprintIn(id));
+        const done = await deps.authority.revoke(fingerprintIn(id), reason, by).catch(throwRefusal);
         if (done.kind === 'refused') throw refusal(done.refusal);
         return awaitReadModels(deps);
       }
-      return revokeOpenPgp(deps, fingerprintOf(id), reason, by);
+      return revokeOpenPgp(deps, fingerprintIn(id), reason, by);
     },
     /**
      * Adds a new encryption subkey to one of our OpenPGP keys, and two more years if the gateway generated it. The
      * fingerprint is unchanged.
      */
-    renewKey: ({ id }: { id: string }, by: Actor) => renewOwnKey(deps, fingerprintOf(id), by),
+    renewKey: ({ id }: { id: string }, by: Actor) => renewOwnKey(deps, fingerprintIn(id), by),
     /** Exports a revocation certificate for one of our OpenPGP keys, without revoking the key. */
-    exportRevocation: ({ id }: { id: string }, by: Actor) => exportRevocation(deps, fingerprintOf(id), by),
+    exportRevocation: ({ id }: { id: string }, by: Actor) => exportRevocation(deps, fingerprintIn(id), by),
     /** Chooses the algorithms for a recipient: those announced, or a fixed profile that overrides them. */
     chooseProfile: chooseProfile.bind(null, deps),
     /** `to` is an address or a domain, which the certificate or key need not contain. */
@@ -195,15 +188,13 @@ async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: s
 
 const OWN_OPENPGP_FORMATS = ['openpgp-secret', 'openpgp-revocation'] as const;
 
-const fingerprintOf = (id: string): string => id.slice(id.indexOf('/') + 1);
-
 async function detailOf(
   deps: CertificatesDeps,
   id: string,
   rowDeps: RowDeps,
 ): Promise<CertificateDetail | null> {
   const { models } = deps;
-  const known = findCertificate(models, fingerprintOf(id));
+  const known = findCertificate(models, fingerprintIn(id));
   if (known) {
     const row = await certificateRow(known, rowDeps);
     const keyIds = known.facts.keyId === null ? [] : [known.facts.keyId];
@@ -226,12 +217,11 @@ async function detailOf(
       history,
     };
   }
-  const partner = models.partnerKeys.get(fingerprintOf(id));
-  const own = models.ownKeys.ofFingerprint(fingerprintOf(id));
-  if (!partner && !own) return null;
+  const partner = models.partnerKeys.get(fingerprintIn(id));
+  const own = models.ownKeys.ofFingerprint(fingerprintIn(id));
   const row = partner ? await partnerKeyRow(partner, rowDeps) : own ? await ownKeyRow(own, rowDeps) : null;
   if (!row) return null;
-  const keyIds = models.ownKeys.allOfFingerprint(fingerprintOf(id)).map(({ facts }) => facts.keyId);
+  const keyIds = models.ownKeys.allOfFingerprint(fingerprintIn(id)).map(({ facts }) => facts.keyId);
   const streams = partner ? [partnerKeyStream(partner.fingerprint)] : streamsOfKeys(keyIds);
   return {
     ...row,

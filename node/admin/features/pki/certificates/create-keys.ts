@@ -10,14 +10,13 @@ import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
-  metaOf,
   refusal,
   type ServiceDeps,
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import { oneOpenPgpRenewal, openPgpProvisioning } from './lazy-openpgp.ts';
+import { openPgpProvisioning } from './lazy-openpgp.ts';
 
 /** `address` may also be one of our domains. `isAnew` issues a certificate even if a valid one exists. */
 export async function createKeys(
@@ -31,7 +30,7 @@ export async function createKeys(
   if (!domain)
     throw new AdminRefusal('not-allowed', 'This address or domain is not in any of your mail domains.');
   const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
-  const meta = { ...metaOf(by), requestId: randomUUID() };
+  const meta = { ...by, requestId: randomUUID() };
   const reissue = { before: by.atMs, keepKeys: false };
   let ids: string[];
   try {
@@ -62,9 +61,9 @@ export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Ac
   if (records.length === 0) throw refusal('unknown');
   if (records.some(({ facts }) => facts.owner.kind !== 'person'))
     throw new AdminRefusal('not-allowed', 'This key is used only to certify other keys, not for encryption.');
-  const { renewOpenPgpKey } = await oneOpenPgpRenewal();
+  const { renewOpenPgpKey } = await openPgpProvisioning();
   const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
-  const isDone = await renewOpenPgpKey(deps, keyIds, metaOf(by)).catch((error: Error) => {
+  const isDone = await renewOpenPgpKey(deps, keyIds, by).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
     throw new AdminRefusal(
       'not-allowed',

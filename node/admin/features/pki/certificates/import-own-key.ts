@@ -18,10 +18,10 @@ import {
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretPlace } from '#node/pki/keys/port.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 
 export interface Destination {
   readonly subject: string;
@@ -93,12 +93,12 @@ export async function recordOwnKey(
     origin,
     at: by.atMs,
   };
-  const meta = { ...metaOf(by), requestId: `${by.requestId}|key|${keyId}` };
+  const meta = stepOf(by, `key|${keyId}`);
   const done = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
   if (done.kind === 'refused') throw refusal(done.refusal);
   if (active) {
     const retire = { type: 'RetireKey', at: by.atMs } as const;
-    const own = { ...meta, requestId: `${meta.requestId}|retire` };
+    const own = stepOf(meta, 'retire');
     await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, own);
   }
   return { keyId, isNew: true, problem: null };
@@ -123,7 +123,7 @@ async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Prom
   const key = addressKey(address);
   const { language } = domain.settings;
   const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
-  const meta = { ...metaOf(by), requestId: `${by.requestId}|person|${key}` };
+  const meta = stepOf(by, `person|${key}`);
   const done = await execute(deps.ledger, personDecider, personStream(key), command, meta);
   return done.kind === 'refused' ? refusal(done.refusal).message : null;
 }

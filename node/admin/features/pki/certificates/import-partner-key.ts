@@ -3,12 +3,12 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';
 import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
@@ -32,14 +32,9 @@ export async function importPartnerKey(
     revoked: key.status === 'revoked',
     at: by.atMs,
   };
-  const meta = { ...metaOf(by), requestId: `${by.requestId}|openpgp|${index}` };
-  const done = await execute(
-    deps.ledger,
-    partnerKeyDecider,
-    partnerKeyStream(key.fingerprint),
-    command,
-    meta,
-  );
+  const meta = stepOf(by, `openpgp|${index}`);
+  const stream = partnerKeyStream(key.fingerprint);
+  const done = await execute(deps.ledger, partnerKeyDecider, stream, command, meta);
   if (done.kind === 'refused' && done.refusal === 'revoked' && key.status === 'revoked')
     return { ...base, outcome: 'already-known', note: await noteOn(key, by.atMs) };
   if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
@@ -47,8 +42,7 @@ export async function importPartnerKey(
   if (status === 'untrusted' && key.status === 'valid') {
     // Importing a key that previously arrived by email trusts it.
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
-    const again = { ...meta, requestId: `${meta.requestId}|trust` };
-    await execute(deps.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
+    await execute(deps.ledger, partnerKeyDecider, stream, trust, stepOf(meta, 'trust'));
     return { ...base, outcome: 'imported', note: 'It was already known from a message and is now trusted.' };
   }
   if (done.events.length === 0) {

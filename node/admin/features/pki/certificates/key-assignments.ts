@@ -6,6 +6,7 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import type { ReadModels } from '#projections/read-models.ts';
 import { kindOf } from './certificate-rows.ts';
 import type { CertificateReach } from './certificates-types.ts';
+import { fingerprintIn } from './known-certificates.ts';
 
 export function reachOf({ reach }: ReadModels, id: string, addresses: readonly string[]): CertificateReach {
   const assignedTo = reach.targetsOf(id);
@@ -22,7 +23,7 @@ export async function assignKey(
   by: Actor,
 ): Promise<void> {
   const { models } = deps;
-  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const fingerprint = fingerprintIn(id);
   const certificate = models.certificates.get(fingerprint);
   const ownOpenPgp = models.ownKeys.ofFingerprint(fingerprint);
   if (!certificate && !ownOpenPgp && !models.partnerKeys.get(fingerprint))
@@ -39,7 +40,7 @@ export async function assignKey(
       'not-allowed',
       `This is one of your own keys, and ${target} is not in any of your mail domains.`,
     );
-  await perform(deps, reachDecider, reachStream(target), { type, target, key: id, at: by.atMs }, by);
+  await perform(deps, reachDecider, reachStream(target), { type, target, key: id }, by);
 }
 
 export async function chooseTagMark(
@@ -49,7 +50,7 @@ export async function chooseTagMark(
 ): Promise<void> {
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', `${request.domain} is not a domain name.`);
-  const command = { type: 'ChooseTagMark' as const, target, mark: request.mark, at: by.atMs };
+  const command = { type: 'ChooseTagMark', target, mark: request.mark } as const;
   await perform(deps, reachDecider, reachStream(target), command, by);
 }
 

@@ -7,11 +7,11 @@ import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
@@ -58,8 +58,7 @@ async function record(
 ): Promise<void> {
   const certificate = newest?.facts.sha256 ?? '';
   const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
-  const meta = { ...metaOf(by), requestId: `${by.requestId}|${keyId}` };
-  await execute(ledger, exportDecider, exportStream(keyId), command, meta);
+  await execute(ledger, exportDecider, exportStream(keyId), command, stepOf(by, keyId));
 }
 
 async function filesOf(

@@ -9,6 +9,9 @@ import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
+/** The fingerprint in `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
+export const fingerprintIn = (id: string): string => id.slice(id.indexOf('/') + 1);
+
 export function ownAuthorities(models: ReadModels): KnownCertificate[] {
   const others = [...models.authorities.authorities()].filter(
     ({ facts }) => !models.certificates.get(facts.sha256), // An issuing CA has its own certificate stream.

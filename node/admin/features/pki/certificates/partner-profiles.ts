@@ -76,7 +76,7 @@ export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, b
   }));
   const before = deps.models.partners.ofAddress(address).form;
   const command = {
-    type: 'ChooseProfile' as const,
+    type: 'ChooseProfile',
     address,
     profile: request.profile,
     capabilities,
@@ -84,7 +84,6 @@ export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, b
       signForm: resolveChoice(request.signForm, before?.signForm),
       headers: resolveChoice(request.headers, before?.headers),
     },
-    at: by.atMs,
-  };
+  } as const;
   await perform(deps, partnerDecider, partnerStream(address), command, by);
 }

@@ -16,6 +16,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
+import { fingerprintIn } from './known-certificates.ts';
 
 const PASSWORD_CHARS_MIN = 8; // It protects private keys in transit to another program.
 
@@ -41,7 +42,7 @@ export async function exportPrivateKey(
   const action = { act: 'export-private-key', about: { key: id, owner } } as const;
   await passwordFor(deps, action, password, by);
   return withApproval(deps, action, by, async () => {
-    const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
+    const command = { type: 'RecordKeyExport', keyId, certificate } as const;
     await perform(deps, exportDecider, exportStream(keyId), command, by);
     return file(password).catch(throwRefusal);
   });
@@ -60,7 +61,7 @@ interface PrivateKey {
 }
 
 function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
-  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const fingerprint = fingerprintIn(id);
   const certificate = models.certificates.get(fingerprint);
   if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
     const { keyId, addresses } = certificate.facts;

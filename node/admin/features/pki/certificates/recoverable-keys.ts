@@ -10,6 +10,7 @@ import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { RecoverableKey } from './certificates-types.ts';
+import { fingerprintIn } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface FoundKey {
@@ -39,7 +40,7 @@ export async function recoverableKeys(deps: ServiceDeps, address: string): Promi
     [domain, 'domain'],
   ] as const) {
     for (const id of await everAssigned(deps, target)) {
-      const fingerprint = id.slice(id.indexOf('/') + 1);
+      const fingerprint = fingerprintIn(id);
       const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
       for (const item of owners.flatMap((owner) => smimeKeys(deps, owner)))
         if (item.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(item, reach);

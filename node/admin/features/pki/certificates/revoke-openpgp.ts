@@ -5,7 +5,7 @@ import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/p
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+import { errorCode, stepOf } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';
 import { openPgpKeys, openPgpRenewal } from './lazy-openpgp.ts';
 
@@ -25,8 +25,7 @@ export async function revokeOpenPgp(
 ): Promise<void> {
   const partner = deps.models.partnerKeys.get(fingerprint);
   if (partner) {
-    const command = { type: 'RevokePartnerKey' as const, at: by.atMs };
-    await perform(deps, partnerKeyDecider, partnerKeyStream(fingerprint), command, by);
+    await perform(deps, partnerKeyDecider, partnerKeyStream(fingerprint), { type: 'RevokePartnerKey' }, by);
     return;
   }
   // A key has one record per user. Records retired by a renewal are ignored.
@@ -42,8 +41,8 @@ export async function revokeOpenPgp(
     return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
   });
   for (const { facts } of own) {
-    const command = { type: 'RevokeKey', reason, at: by.atMs } as const;
-    const step = { ...by, requestId: `${by.requestId}|${facts.keyId}` };
+    const command = { type: 'RevokeKey', reason } as const;
+    const step = stepOf(by, facts.keyId);
     const record = (text: { readonly publicKey?: string }): Promise<unknown> =>
       perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...text }, step);
     if (revoked === null) await record({});
@@ -77,8 +76,7 @@ export async function exportRevocation(
       'Its primary private key is kept elsewhere. Create the revocation certificate there.',
     );
   });
-  const command = { type: 'RecordRevocationExport' as const, keyId, at: by.atMs };
-  await perform(deps, exportDecider, exportStream(keyId), command, by);
+  await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, by);
   const { armourKeys } = await openPgpKeys();
   return {
     fileName: `${fingerprint.slice(-16)}.revocation.asc`,

@@ -5,8 +5,9 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { stepOf } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';
@@ -18,30 +19,16 @@ export async function trustCertificate(
   trust: 'trusted' | 'distrusted',
   by: Actor,
 ): Promise<void> {
-  const { facts } = known;
-  if (facts.usages.includes('ca')) {
-    const stream = anchorStream(facts.sha256);
+  const { sha256, der, subject, notAfter, usages } = known.facts;
+  if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.anchor(sha256))) {
     const command =
       trust === 'trusted'
-        ? {
-            type: 'AddTrustAnchor' as const,
-            sha256: facts.sha256,
-            der: facts.der,
-            subject: facts.subject,
-            notAfter: facts.notAfter,
-            isCa: true,
-            at: by.atMs,
-          }
-        : { type: 'RemoveTrustAnchor' as const, at: by.atMs };
-    if (trust === 'trusted' || deps.models.authorities.anchor(facts.sha256)) {
-      await perform(deps, trustAnchorDecider, stream, command, {
-        ...by,
-        requestId: `${by.requestId}|anchor`,
-      });
-    }
+        ? ({ type: 'AddTrustAnchor', sha256, der, subject, notAfter, isCa: true } as const)
+        : ({ type: 'RemoveTrustAnchor' } as const);
+    await perform(deps, trustAnchorDecider, anchorStream(sha256), command, stepOf(by, 'anchor'));
   }
-  const type = trust === 'trusted' ? ('TrustCertificate' as const) : ('DistrustCertificate' as const);
-  await perform(deps, certificateDecider, certificateStream(facts.sha256), { type, at: by.atMs }, by);
+  const type = trust === 'trusted' ? 'TrustCertificate' : 'DistrustCertificate';
+  await perform(deps, certificateDecider, certificateStream(sha256), { type }, by);
 }
 
 /**
@@ -55,23 +42,17 @@ export async function trustPartnerKey(
   by: Actor,
 ): Promise<void> {
   const stream = partnerKeyStream(fingerprint);
-  const type = trust === 'trusted' ? ('TrustPartnerKey' as const) : ('DistrustPartnerKey' as const);
-  await perform(deps, partnerKeyDecider, stream, { type, at: by.atMs }, by);
+  const type = trust === 'trusted' ? 'TrustPartnerKey' : 'DistrustPartnerKey';
+  await perform(deps, partnerKeyDecider, stream, { type }, by);
   const { certifiedKey, isCertifiedBy } = await openPgpCertification();
   const publicKey = fromBase64Url(facts.publicKey);
   const company = deps.models.ownKeys.companyKey()?.facts.fingerprint;
   if (trust === 'distrusted' && (company === undefined || !isCertifiedBy(publicKey, company))) return;
-  const certifier = await companyCertifier(deps, metaOf(by));
+  const certifier = await companyCertifier(deps, by);
   if (!certifier) return;
   const certification = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
   const certified = await certifiedKey(publicKey, certifier, certification, by.atMs);
-  const command = {
-    type: 'ImportPartnerKey',
-    fingerprint,
-    origin: 'operator',
-    ...facts,
-    publicKey: toBase64Url(certified),
-    at: by.atMs,
-  } as const;
-  await perform(deps, partnerKeyDecider, stream, command, { ...by, requestId: `${by.requestId}|word` });
+  const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
+  const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;
+  await perform(deps, partnerKeyDecider, stream, command, stepOf(by, 'word'));
 }

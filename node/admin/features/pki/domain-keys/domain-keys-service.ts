@@ -58,7 +58,7 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
     /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
     async retire({ domain }: { domain: string }, by: Actor) {
       const stream = personStream(domainKeysAddress(domainOf(domain)));
-      await perform(deps, personDecider, stream, { type: 'RemovePerson', at: by.atMs }, by);
+      await perform(deps, personDecider, stream, { type: 'RemovePerson' }, by);
     },
   };
 }

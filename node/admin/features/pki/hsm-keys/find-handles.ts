@@ -13,7 +13,6 @@ import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#d
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { FoundHandles } from './hsm-keys-types.ts';
 
 const POLL_MS = 5_000;
 const RETRY_MS_MIN = 60_000;
@@ -27,6 +26,15 @@ interface HandleDeps {
   readonly ledger: Pick<ServiceDeps['ledger'], 'identity' | 'readStream' | 'append'>;
   readonly keys: Pick<ServiceDeps['keys'], 'proveHandle'>;
   readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
+}
+
+export interface FoundHandles {
+  /** Keys found for which this gateway had no handle, or a handle for another token. */
+  readonly added: number;
+  /** Keys for which it had no handle and which its token does not have. */
+  readonly lacking: number;
+  /** Keys for which it had a handle but which its token no longer has. */
+  readonly withdrawn: number;
 }
 
 interface HsmKey {

@@ -1,6 +1,7 @@
 /** Procedures for private keys in HSMs. */
 import { z } from 'zod';
-import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
+import { change, forwardTo, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const choice = z.strictObject({
   authorities: z.boolean(),
@@ -11,13 +12,7 @@ const choice = z.strictObject({
 });
 
 export const hsmKeysRouter = router({
-  read: read({
-    access: 'authorities',
-    alsoIn: ['certificates'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.residentKeys.read()),
+  read: readAuthorities.query(({ ctx }) => ctx.services.residentKeys.read()),
   find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
     ctx.services.residentKeys.find(),
   ),

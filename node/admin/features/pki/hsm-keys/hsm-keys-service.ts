@@ -22,8 +22,8 @@ import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import { handleSearch } from './find-handles.ts';
-import type { FoundHandles, ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
+import { handleSearch, type FoundHandles } from './find-handles.ts';
+import type { ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
 
 /** The HSM operation that each key type needs. A key that the token can generate but not use would stop mail. */
 type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;
@@ -85,17 +85,14 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       return found;
     },
     /** Existing keys are not moved. */
-    async choose({ authorities, signing, decryption, dkim }: KeyResidence, by: Actor) {
+    async choose(wanted: KeyResidence, by: Actor) {
+      const { authorities, signing, decryption, dkim } = wanted;
       const wantsAny = authorities || signing || decryption || dkim;
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);
-      const lack =
-        wantsAny && hasHsm
-          ? await findMissingCapability(deps, { authorities, signing, decryption, dkim })
-          : null;
+      const lack = wantsAny && hasHsm ? await findMissingCapability(deps, wanted) : null;
       if (lack !== null) throw new AdminRefusal('not-allowed', lack);
-      const choice = { authorities, signing, decryption, dkim, at: by.atMs };
-      const command = { type: 'ChooseKeyResidence', ...choice } as const;
+      const command = { type: 'ChooseKeyResidence', authorities, signing, decryption, dkim } as const;
       await perform(deps, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
     },
   };

@@ -1,4 +1,3 @@
-/** Private keys in hardware security modules (HSMs), as the admin API shows them. */
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
 import type { ResidentUse } from '#node/pki/keys/port.ts';
@@ -25,11 +24,3 @@ export interface ResidentKeys {
   readonly use: ResidentUse | null;
 }
 
-export interface FoundHandles {
-  /** Keys found for which this gateway had no handle, or a handle for another token. */
-  readonly added: number;
-  /** Keys for which it had no handle and which its token does not have. */
-  readonly lacking: number;
-  /** Keys for which it had a handle but which its token no longer has. */
-  readonly withdrawn: number;
-}

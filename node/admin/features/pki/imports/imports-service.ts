@@ -74,8 +74,10 @@ interface Job {
   filesBefore: number;
   readonly entries: JobEntry[];
   /** Discards a stalled upload. */
-  abandoned: NodeJS.Timeout | null;
+  abandoned?: NodeJS.Timeout;
 }
+
+type StartRequest = { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean };
 
 export type ImportsService = ReturnType<typeof importsService>;
 
@@ -102,15 +104,8 @@ export function importsService(deps: ServiceDeps) {
     ): Promise<{ receivedBytes: number }> {
       if (offset === 0 && !jobs.has(id)) {
         evictJobs(jobs);
-        const empty = {
-          pieces: [],
-          receivedBytes: 0,
-          files: 0,
-          filesBefore: 0,
-          entries: [],
-          abandoned: null,
-        };
-        jobs.set(id, { state: 'receiving', owner: by.actor, ...empty });
+        const counts = { receivedBytes: 0, files: 0, filesBefore: 0 };
+        jobs.set(id, { state: 'receiving', owner: by.actor, pieces: [], entries: [], ...counts });
       }
       const job = jobOf(id);
       if (job.state !== 'receiving' || job.owner !== by.actor)
@@ -121,22 +116,13 @@ export function importsService(deps: ServiceDeps) {
         throw new AdminRefusal('malformed', 'The file is larger than 64 MB: import it in several parts.');
       }
       job.pieces.push(bytes);
-      if (job.abandoned) clearTimeout(job.abandoned);
+      clearTimeout(job.abandoned);
       job.abandoned = setTimeout(() => jobs.delete(id), IDLE_MS).unref();
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
     /** `passwords` is a table with a file name and its password on each line. With `look`, nothing is recorded. */
-    async start(
-      {
-        id,
-        fileName,
-        password,
-        passwords,
-        look: isPreview,
-      }: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
-      by: Actor,
-    ) {
+    async start({ id, fileName, password, passwords, look: isPreview }: StartRequest, by: Actor) {
       const job = jobOf(id);
       if (job.owner !== by.actor)
         throw new AdminRefusal('conflict', 'This import belongs to another operator.');
@@ -144,7 +130,7 @@ export function importsService(deps: ServiceDeps) {
       const table = passwordTable(passwords);
       const bytes = Buffer.concat(job.pieces);
       job.pieces = [];
-      if (job.abandoned) clearTimeout(job.abandoned);
+      clearTimeout(job.abandoned);
       job.state = 'running';
       const passwordsOf = (name: string): string[] => [...new Set([...table(name), password, ''])];
       queue = queue.then(async () => {
@@ -163,12 +149,8 @@ export function importsService(deps: ServiceDeps) {
           journal?.remove();
         } catch (error) {
           deps.log.error({ error: (error as Error).message }, 'bulk import interrupted');
-          job.entries.push(
-            refused(
-              fileName,
-              "The import was interrupted. Check the gateway's log, then upload the file again.",
-            ),
-          );
+          const note = "The import was interrupted. Check the gateway's log, then upload the file again.";
+          job.entries.push(refused(fileName, note));
         }
         if (journal) running.delete(journal.file);
         job.state = 'done';
@@ -180,14 +162,8 @@ export function importsService(deps: ServiceDeps) {
       if (!job) return { state: 'gone', receivedBytes: 0, files: 0, filesBefore: 0, counts, entries: [] };
       for (const { outcome } of job.entries) counts[outcome] += 1;
       const { state, receivedBytes, files, filesBefore, entries } = job;
-      return {
-        state,
-        receivedBytes,
-        files,
-        filesBefore,
-        counts,
-        entries: entries.slice(from, from + ENTRIES_PER_BATCH),
-      };
+      const batch = entries.slice(from, from + ENTRIES_PER_BATCH);
+      return { state, receivedBytes, files, filesBefore, counts, entries: batch };
     },
     /** Most recent first. */
     unfinished: async (): Promise<readonly UnfinishedImport[]> =>

@@ -11,6 +11,7 @@ import { previewFile } from '#node/admin/features/pki/certificates/certificate-i
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
@@ -50,12 +51,10 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   const { models, keys, settings } = deps;
   const current = () => models.keySearch.search;
 
-  async function sealPassword(source: KeySource): Promise<KeySource> {
+  async function withSealedPassword(source: KeySource): Promise<KeySource> {
     if (source.kind !== 'ldap' || source.user === null) return source;
     const { dn, password } = source.user;
-    const data = Buffer.from(password, 'utf8');
-    const token =
-      password === '' ? passwordOf(source) : await keys.sealToken({ purpose: 'server-password', data });
+    const token = password === '' ? passwordOf(source) : await sealPassword(keys, password);
     return { ...source, user: { dn, password: token } };
   }
 
@@ -114,8 +113,8 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     },
     /** Passwords are in plaintext. An empty one keeps the password of the source with the same name and server. */
     async set({ search }: { search: KeySearch }, by: Actor) {
-      const sources = await Promise.all(search.sources.map(sealPassword)).catch(throwRefusal);
-      const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
+      const sources = await Promise.all(search.sources.map(withSealedPassword)).catch(throwRefusal);
+      const command = { type: 'SetKeySearch', search: { ...search, sources } } as const;
       await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },
     /** Queries all sources that apply to the address. Nothing is recorded. */

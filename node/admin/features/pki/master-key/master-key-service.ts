@@ -75,12 +75,10 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
       return {
         home: state.home,
         move: state.move && {
-          ...{
-            to: state.move.to,
-            sinceMs: state.move.at,
-            by: started?.actor ?? '',
-            reason: started?.reason ?? '',
-          },
+          to: state.move.to,
+          sinceMs: state.move.at,
+          by: started?.actor ?? '',
+          reason: started?.reason ?? '',
           // `keys` does not respond without its token, but the rest of the status must still be shown.
           progress: past ? null : await keys.replacementProgress({}).catch(() => null),
           problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),
@@ -108,8 +106,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
     },
     async move({ to }: { to: KeyStoreKind }, by: Actor) {
       const gateways = (await gatewaysOf(deps)).map(({ node }) => node);
-      const command = { type: 'BeginKeyMove', to, gateways, at: by.atMs } as const;
-      await perform(deps, keyStoreDecider, KEY_STORE_STREAM, command, by);
+      await perform(deps, keyStoreDecider, KEY_STORE_STREAM, { type: 'BeginKeyMove', to, gateways }, by);
     },
   };
 }

@@ -8,6 +8,7 @@ import {
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -46,7 +47,6 @@ export type TimeStampTrial =
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly judge: CertificateValidator;
-  readonly nowMs: () => number;
 }
 
 export type TimeStampsService = ReturnType<typeof timeStampsService>;
@@ -67,11 +67,7 @@ export function timeStampsService(deps: Deps) {
       if (known?.name === name) return known;
       throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
     }
-    const sealed = keys.sealToken({ purpose: 'server-password', data: Buffer.from(password, 'utf8') });
-    return {
-      name,
-      password: await sealed.catch(throwRefusal),
-    };
+    return { name, password: await sealPassword(keys, password).catch(throwRefusal) };
   }
 
   return {
@@ -86,13 +82,11 @@ export function timeStampsService(deps: Deps) {
         user: await userOf(change, known?.user ?? null),
         policy: change.policy === undefined ? (known?.policy ?? null) : change.policy,
         trusted: change.trusted === undefined ? (known?.trusted ?? []) : certificatesIn(change.trusted),
-        at: by.atMs,
       } as const;
       await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
     async remove({ url }: { url: string }, by: Actor) {
-      const command = { type: 'RemoveTimeStampServer', url, at: by.atMs } as const;
-      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
+      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, { type: 'RemoveTimeStampServer', url }, by);
     },
     /** Requests a time stamp from a configured server, as for a message, and discards it. */
     async try({ url }: { url: string }): Promise<TimeStampTrial> {

@@ -115,7 +115,7 @@ const FIND_MS = 10_000; // Only a few files are opened.
 const COMPARE_MS = 60_000;
 
 interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings'> {
-  readonly ask: QueryGateways;
+  readonly queryGateways: QueryGateways;
   readonly traces: Pick<ClusterTraces, 'get'>;
   readonly reader: RecordReader;
   readonly journal: Pick<Journal, 'write'>;
@@ -132,7 +132,7 @@ export function decisionsService(deps: DecisionsDeps) {
       if (!mail) throw new AdminRefusal('unknown', 'There is no message with this ID.');
       if (!mail.decision)
         throw new AdminRefusal('not-allowed', 'No decision has been made about this message yet.');
-      const { found, silent } = await recordsOf(mail, deps.ask);
+      const { found, silent } = await recordsOf(mail, deps.queryGateways);
       const access = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
       deps.journal.write(access);
       const ruleSets = new Map<string, RuleSet>();
@@ -161,7 +161,10 @@ export function decisionsService(deps: DecisionsDeps) {
       const { published, draft, version } = deps.models.policy;
       if (!published || !draft) throw new AdminRefusal('unknown', 'There is no draft.');
       const sinceMs = deps.nowMs() - days * DAY_MS;
-      const responses = await deps.ask({ ask: 'try-draft', version, mailsMax, sinceMs }, COMPARE_MS);
+      const responses = await deps.queryGateways(
+        { ask: 'try-draft', version, mailsMax, sinceMs },
+        COMPARE_MS,
+      );
       const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
       return {
         ...mergeTrials(

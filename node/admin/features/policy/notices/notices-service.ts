@@ -89,7 +89,7 @@ export function noticePreview(
 
 export type NoticesService = ReturnType<typeof noticesService>;
 
-export function noticesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
+export function noticesService(deps: ServiceDeps) {
   const { notices, people } = deps.models;
   return {
     /** Templates by mail domain; `*` is the default. `words` lists the placeholders, required ones first. */
@@ -115,11 +115,11 @@ export function noticesService(deps: ServiceDeps & { readonly nowMs: () => numbe
         const why = first.problem === 'missing' ? 'is missing' : 'is not known there';
         throw new AdminRefusal('malformed', `${first.language}, ${first.kind}: {${first.word}} ${why}.`);
       }
-      const command = { type: 'SetNoticeTemplate', domain, template, at: by.atMs } as const;
+      const command = { type: 'SetNoticeTemplate', domain, template } as const;
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },
     async removeTemplate({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'RemoveNoticeTemplate', at: by.atMs } as const;
+      const command = { type: 'RemoveNoticeTemplate' } as const;
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },
   };

@@ -47,11 +47,10 @@ export function changeBetween(
     serialiseFacts([before.copies, before.end, before.keysApart]) ===
     serialiseFacts([after.copies, after.end, after.keysApart]);
   if (isSame && from.rule === to.rule) return null;
-  return {
-    effect: isSame ? 'rule' : effectOf(before, after, mail, recipient, others, from.result === to.result),
-    from,
-    to,
-  };
+  const effect = isSame
+    ? 'rule'
+    : effectOf(before, after, mail, recipient, others, from.result === to.result);
+  return { effect, from, to };
 }
 
 const summaryOf = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });

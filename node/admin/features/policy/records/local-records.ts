@@ -3,27 +3,22 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { TriedMails } from './try-draft.ts';
+import { type RecordJobs } from './record-jobs.ts';
 
 const DRAFT_WAIT_MS = 2000; // For a draft just saved on another gateway.
 const POLL_MS = 50;
 
-export interface LocalRecords {
-  of(mail: { readonly spoolId: string; readonly aroundMs: readonly number[] }): Promise<string[]>;
-  /** Resolves to undefined if this version of the draft has not arrived. */
-  tryDraft(trial: {
-    readonly version: number;
-    readonly mailsMax: number;
-    readonly sinceMs: number;
-  }): Promise<TriedMails | undefined>;
-}
+export type LocalRecords = ReturnType<typeof localRecords>;
 
 export function localRecords(
   reader: RecordReader,
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
-): LocalRecords {
+) {
   return {
-    of: async ({ spoolId, aroundMs }) => [...(await reader.run('find', { spoolId, aroundMs }))],
-    async tryDraft({ version, mailsMax, sinceMs }) {
+    of: async ({ spoolId, aroundMs }: RecordJobs['find'][0]): Promise<string[]> => [...(await reader.run('find', { spoolId, aroundMs }))],
+    /** Resolves to undefined if this version of the draft has not arrived. */
+async tryDraft(trial: { version: number; mailsMax: number; sinceMs: number }): Promise<TriedMails | undefined> {
+const { version, mailsMax, sinceMs } = trial;
       const untilMs = performance.now() + DRAFT_WAIT_MS;
       while (policy.version < version && performance.now() < untilMs) await wait(POLL_MS);
       const { published, draft } = policy;

@@ -3,6 +3,7 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 
 const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
@@ -24,12 +25,10 @@ export function recordReader({ decisions, keysDecisionsSocket }: Layout): Record
     workerData: { decisions, keysDecisionsSocket } satisfies ReadLayout,
     answer: async () => null,
   });
-  let last: Promise<unknown> = Promise.resolve(); // One at a time, because each may need a lot of memory.
+  const oneAtATime = concurrencyLimit(1); // Each may need a lot of memory.
   return {
     async run(name, params) {
-      const turn = last.then(() => pool.run({ do: name, params } as RecordJob, 'alone'));
-      last = turn;
-      const result = await turn;
+      const result = await oneAtATime(() => pool.run({ do: name, params } as RecordJob, 'alone'));
       if (result.kind === 'done') return result.report as never;
       throw new AdminRefusal('unavailable', `The decision records cannot be read: ${result.reason}`);
     },

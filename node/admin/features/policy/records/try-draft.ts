@@ -59,12 +59,6 @@ export interface UnknownRecipient {
   readonly asked: string;
 }
 
-export interface DraftEvaluator {
-  /** Processes one record. Returns false once it has seen enough. */
-  take(line: string): boolean;
-  result(): TriedMails;
-}
-
 interface PreparedRuleSet {
   readonly compiled: CompiledRuleSet;
   readonly commands: Readonly<Record<string, readonly string[]>>;
@@ -75,7 +69,7 @@ const prepare = (book: RuleSet): PreparedRuleSet => ({
   commands: effectiveCommands(book.commands),
 });
 
-export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial): DraftEvaluator {
+export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial) {
   const current = prepare(published);
   const drafted = prepare(draft);
   const schema = schemaOfRuleSet(draft);
@@ -124,7 +118,8 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
   }
 
   return {
-    take(line) {
+    /** Processes one record. Returns false once it has seen enough. */
+take(line: string): boolean {
       const record = parseDecision(line);
       if (record.atMs < sinceMs) return false;
       const known = mails.get(record.spoolId);
@@ -136,7 +131,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
       if (!record.view.isPortalCopy) compare(record);
       return true;
     },
-    result: () => ({
+    result: (): TriedMails => ({
       mails: [...mails.values()],
       changes: [...changes.values()].map(({ change }) => change),
       changed: [...changed.values()],

@@ -2,7 +2,6 @@
 
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { PdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -14,8 +13,8 @@ export function dryRunLookups(
   validator: HandlerDeps['judge'],
   people: HandlerDeps['directory'],
 ) {
-  const noPdfPassword: PdfPasswordHandler = async () => {
-    throw new Error('the dry run makes no PDF');
+  const unsupported = (what: string) => async (): Promise<never> => {
+    throw new Error(`the dry run ${what}`);
   };
   return createRequestHandler({
     models,
@@ -25,16 +24,12 @@ export function dryRunLookups(
     keepOpenPgpKey: () => {},
     areKept: async () => false,
     provision: async () => {},
-    pdfPassword: noPdfPassword,
+    pdfPassword: unsupported('makes no PDF'),
     takeBack: async () => true, // A dry run recalls nothing.
-    mailbox: async () => {
-      throw new Error('the dry run fills no mailbox');
-    },
+    mailbox: unsupported('fills no mailbox'),
     search: offlineKeySearch(models),
     keepFound: async () => {},
-    timeStamp: async () => {
-      throw new Error('the dry run signs nothing');
-    },
+    timeStamp: unsupported('signs nothing'),
     challenges: { isExpected: async () => false, respond: async () => null },
     organisationOfListener: listenersOf(settings),
     nowMs,

@@ -36,15 +36,18 @@ const FILE_BYTES_MAX = 10 * 1024 * 1024; // Fits in a request as base64.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 
 const address = line(320);
-const zone = z.enum(['inside', 'outside']);
 const book = z.enum(['published', 'draft']);
 
-const dryRunMail = z.strictObject({
-  zone,
+/** How the test message arrives. */
+const arrival = z.strictObject({
+  zone: z.enum(['inside', 'outside']),
   listener: line(100),
   tls: z.boolean().default(false),
   device: line(40).min(1).optional(),
   receivedAtMs: z.number().int().nonnegative().optional(),
+});
+
+const dryRunMail = arrival.extend({
   sender: address,
   recipients: z.array(address.min(3)).min(1).max(RECIPIENTS_MAX),
   subject: line(1000),
@@ -56,12 +59,7 @@ const dryRunMail = z.strictObject({
   attachments: z.array(z.strictObject({ name: line(255), type: line(127) })).max(50),
 });
 
-const dryRunFile = z.strictObject({
-  zone,
-  listener: line(100),
-  tls: z.boolean().default(false),
-  device: line(40).min(1).optional(),
-  receivedAtMs: z.number().int().nonnegative().optional(),
+const dryRunFile = arrival.extend({
   /** The envelope. If omitted, it is derived from the message. */
   sender: address.default(''),
   recipients: z.array(address.min(3)).max(RECIPIENTS_MAX).default([]),

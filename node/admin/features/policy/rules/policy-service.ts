@@ -48,7 +48,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     return ruleSetStream(owner);
   };
   const publishWithApproval = async (
-    { organisation, version }: { organisation?: string | undefined; version: number },
+    { organisation, version }: Whose & { version: number },
     command: RuleSetCommand,
     by: Actor,
   ): Promise<void> => {
@@ -82,28 +82,24 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     },
     async saveDraft({ organisation, book, version }: Whose & { book: RuleSet; version: number }, by: Actor) {
       const stream = streamAtVersion(organisation, version);
-      const command = { type: 'SaveRuleBookDraft' as const, book, at: by.atMs };
-      await perform(deps, ruleSetDecider, stream, command, by);
+      await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleBookDraft', book }, by);
     },
     async discardDraft({ organisation, version }: Whose & { version: number }, by: Actor) {
       const stream = streamAtVersion(organisation, version);
-      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
+      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft' }, by);
     },
-    async publish({ organisation, version }: Whose & { version: number }, by: Actor) {
-      await publishWithApproval({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
-    },
+    publish: (request: Whose & { version: number }, by: Actor) =>
+      publishWithApproval(request, { type: 'PublishRuleBookDraft', at: by.atMs }, by),
     /** A null `fromMs` cancels the schedule. */
-    async schedule({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) {
-      await publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
-    },
+    schedule: ({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) =>
+      publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by),
     /** The previously published rule set, or null. */
     async before({ organisation }: Whose): Promise<RuleSet | null> {
       const { before } = policy.of(resolveOwner(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
-    async undo(request: Whose & { version: number }, by: Actor) {
-      await publishWithApproval(request, { type: 'UndoRuleBook', at: by.atMs }, by);
-    },
+    undo: (request: Whose & { version: number }, by: Actor) =>
+      publishWithApproval(request, { type: 'UndoRuleBook', at: by.atMs }, by),
     /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
     explain: (request: ExplainRequest) => explain(deps, dryRuns, resolveOwner(request.organisation), request),
   };
@@ -166,7 +162,7 @@ async function explain(
   });
 }
 
-type Deps = Pick<ServiceDeps, 'ledger' | 'models'> & { readonly nowMs: () => number };
+type Deps = Pick<ServiceDeps, 'ledger' | 'models' | 'nowMs'>;
 
 /**
  * Publishes scheduled drafts that are due. Every gateway polls, and the first one records it. A draft that fell due

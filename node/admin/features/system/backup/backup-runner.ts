@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { placeOf } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -18,24 +19,16 @@ import { backupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
 
-const SECOND_MS = 1000; // The time resolution of backup names.
-
-type Deps = ServiceDeps & { readonly nowMs: () => number };
-
-export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'poll' | 'stop'>;
-
-export const backupRunner = (deps: Deps): BackupRunner => new Runner(deps);
-
-class Runner {
+export class BackupRunner {
   progress: BackupProgress | null = null;
-  readonly #deps: Deps;
+  readonly #deps: ServiceDeps;
   readonly #stopping = new AbortController();
   /** Results not yet recorded in the event log, by backup name. */
   readonly #unrecorded = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
   #checking: Promise<void> = Promise.resolve();
 
-  constructor(deps: Deps) {
+  constructor(deps: ServiceDeps) {
     this.#deps = deps;
   }
 
@@ -85,11 +78,11 @@ class Runner {
         'Set up backups first: they need a public key and a destination.',
       );
     const gateway = deps.settings.node;
-    let madeAtMs = by.atMs;
+    let madeAtMs = by.atMs; // Backup names have a resolution of one second.
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
     const name = backupName(node, madeAtMs);
     const command = { type: 'BeginBackup', gateway, keys: plan.keys, place: placeOf(plan.target) } as const;
-    await perform(deps, backupDecider, backupStream(name), { ...command, at: by.atMs }, by);
+    await perform(deps, backupDecider, backupStream(name), command, by);
     const onProgress = (progress: BackupProgress): void => {
       this.progress = progress;
     };
@@ -118,7 +111,7 @@ class Runner {
   async #recordEnd(name: string): Promise<void> {
     const by = this.#system('');
     const end = this.#unrecorded.get(name) ?? { outcome: 'interrupted' };
-    await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end, at: by.atMs }, by);
+    await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end }, by);
     this.#unrecorded.delete(name);
   }
 
@@ -128,13 +121,8 @@ class Runner {
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreNote;
     const by = { ...this.#system('sealgate restore'), requestId: `restore|${name}|${atMs}` };
-    await perform(
-      this.#deps,
-      backupDecider,
-      backupStream(name),
-      { type: 'NoteRestore', withMail, at: atMs },
-      by,
-    );
+    const command = { type: 'NoteRestore', withMail, at: atMs } as const;
+    await perform(this.#deps, backupDecider, backupStream(name), command, by);
     rmSync(restored);
   }
 

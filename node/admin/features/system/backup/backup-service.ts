@@ -16,6 +16,7 @@ import { s3Address } from '#node/admin/backup/stores/s3-store.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   awaitReadModels,
   perform,
@@ -32,7 +33,6 @@ const LIST_MS = 30_000; // An operator is waiting.
 
 interface Deps extends ServiceDeps {
   readonly backups: BackupRunner;
-  readonly nowMs: () => number;
 }
 
 function refuse(error: Error): never {
@@ -118,10 +118,7 @@ async function targetOf(
   const url = `${bucketUrl}/${prefix}`.slice(0, -1);
   const { region, accessKeyId, secretKey, trust } = input;
   const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
-  if (secretKey !== undefined) {
-    const secret = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });
-    return { ...store, secret };
-  }
+  if (secretKey !== undefined) return { ...store, secret: await sealPassword(deps.keys, secretKey) };
   if (
     known?.kind !== 's3' ||
     known.accessKeyId !== accessKeyId ||

@@ -1,14 +1,14 @@
 /** Makes one backup: stores it, reads it back and tests it. Only then are old backups removed. */
-import type { BackupPlan, BackupTarget } from '#domain/admin/backup/backup-plan.ts';
-import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
-import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
-import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { KEPT_MIN, expiredBackups, type BackupPlan, type BackupTarget } from '#domain/admin/backup/backup-plan.ts';
+import { backupDecider, backupStream, hasPassed, type BackupEnd } from '#domain/admin/backup/backup-run.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { BackupProgress } from './backup-types.ts';
+import { startJob, type BackupJob } from '#node/admin/backup/job-process.ts';
+import { type BackupProgress } from './backup-types.ts';
+import { type BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It is stored in an event.
 
@@ -56,13 +56,7 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
 }
 
 /** A backup that has just passed its test. */
-interface NewBackup {
-  readonly name: string;
-  /** This gateway's ID. */
-  readonly node: string;
-  readonly madeAtMs: number;
-  readonly keepDays: number;
-}
+type NewBackup = Pick<StartedBackup, 'name' | 'node' | 'madeAtMs'> & Pick<BackupPlan, 'keepDays'>;
 
 /**
  * Removes this gateway's expired backups, but keeps the latest ones that passed their test. Never rejects: the store
@@ -79,7 +73,7 @@ export async function removeExpired(
     // Read the event log: after a long run of failures, the read models no longer have the earlier good backups.
     for (const { name } of own) {
       if (tested.size === KEPT_MIN) break;
-      if (hasPassed(foldStream(backupDecider, await ledger.readStream(backupStream(name))))) tested.add(name);
+      if (hasPassed(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
     }
     for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (item) =>
       tested.has(item.name),
@@ -99,6 +93,5 @@ export async function openTargetStore(
   stop: AbortSignal,
 ): Promise<BackupStore> {
   if (target.kind === 'folder') return folderStore(target.path);
-  const secret = await keys.openToken({ purpose: 'server-password', token: target.secret });
-  return s3Store({ ...target, ...settings.fetch, secretKey: Buffer.from(secret).toString('utf8') }, stop);
+  return s3Store({ ...target, ...settings.fetch, secretKey: await openPassword(keys, target.secret) }, stop);
 }

@@ -44,13 +44,8 @@ export interface ConditionFacts {
   readonly refusing: boolean;
 }
 
-export function clusterCondition({
-  self,
-  members,
-  obstacle,
-  shadow,
-  refusing,
-}: ConditionFacts): ClusterCondition {
+export function clusterCondition(facts: ConditionFacts): ClusterCondition {
+  const { self, members, obstacle, shadow, refusing } = facts;
   const own = members.find(({ node }) => node === self);
   switch (obstacle) {
     case 'no-quorum':

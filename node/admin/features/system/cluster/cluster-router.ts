@@ -42,9 +42,7 @@ export const clusterRouter = router({
     .mutation(forwardTo((services) => services.cluster.token)),
   drain: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ member, on: z.boolean().default(true), reason }))
-    .mutation(({ ctx, input: { member: of, on, reason: why } }) =>
-      ctx.services.cluster.drain({ member: of, on }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((services) => services.cluster.drain)),
   draining: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ member }))
     .query(({ ctx, input }) => ctx.services.cluster.draining(input)),

@@ -4,7 +4,7 @@ import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
@@ -90,11 +90,10 @@ export function clusterService(
         baseStatus(),
         mapErrors(cluster.view()).then((view) => uncopiedMessages(view, others)),
       ]);
+      const describe = status.condition === 'superseded' ? leftBehindText : uncopiedText;
       const warnings = [
         ...status.warnings,
-        ...(settings.spool.shadow === 'off'
-          ? []
-          : uncopied.map(status.condition === 'superseded' ? leftBehindText : uncopiedText)),
+        ...(settings.spool.shadow === 'off' ? [] : uncopied.map(describe)),
       ];
       return { ...status, warnings, uncopied, replacement: await mapErrors(replacementOf(status)) };
     },
@@ -104,17 +103,17 @@ export function clusterService(
       return [...(await mapErrors(planOf())), ...queuedBeforeInit(layout)];
     },
     /** Turns a standalone gateway into a cluster with one voter. */
-    init: (by: Actor) => mapErrors(cluster.form(metaOf(by))),
+    init: (by: Actor) => mapErrors(cluster.form(by)),
     /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
     remove: (request: { member: string; toPair: boolean; force: boolean }, by: Actor) =>
-      mapErrors(cluster.remove(request, metaOf(by))),
+      mapErrors(cluster.remove(request, by)),
     drain: (request: { member: string; on: boolean }, by: Actor) => mapErrors(leaving.drain(request, by)),
     draining: (request: { member: string }) => mapErrors(leaving.draining(request)),
     takeOut: (request: { member: string; toPair: boolean; withoutDrain: boolean }, by: Actor) =>
       mapErrors(leaving.takeOut(request, by)),
     /** Starts a new generation on this gateway. The `dead` members are permanently excluded. */
     recover: (request: { dead: readonly string[]; cancel: boolean }, by: Actor) =>
-      mapErrors(cluster.recover(request, metaOf(by))),
+      mapErrors(cluster.recover(request, by)),
     /** A join token, valid once and for one hour. */
     async token(
       { role }: { role: GatewayRole | 'auto' },
@@ -125,7 +124,7 @@ export function clusterService(
         await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
       const { text, expiresAtMs } = await mapErrors(
         retryFor(
-          () => cluster.token(role, metaOf(by)),
+          () => cluster.token(role, by),
           TOKEN_TIMEOUT_MS,
           ({ code }) => TRANSIENT_CODES.has(code),
         ),
@@ -171,10 +170,9 @@ export function clusterService(
 }
 
 const twinsOf = (members: readonly ClusterMemberRow[]): string[] =>
-  members.flatMap(({ name, twinHosts }) =>
-    twinHosts.length === 0
-      ? []
-      : [
-          `two machines run as ${name} (${twinHosts.join(', ')}), one with a copied data folder: stop the copy and remove its folder`,
-        ],
-  );
+  members
+    .filter(({ twinHosts }) => twinHosts.length > 0)
+    .map(
+      ({ name, twinHosts }) =>
+        `two machines run as ${name} (${twinHosts.join(', ')}), one with a copied data folder: stop the copy and remove its folder`,
+    );

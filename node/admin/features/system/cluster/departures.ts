@@ -7,7 +7,7 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -27,14 +27,14 @@ export function departures(
   others: Pick<OthersClient, 'drain'>,
 ) {
   async function record(command: ClusterCommand, by: Actor): Promise<void> {
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, metaOf(by));
+    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, by);
     if (done.kind === 'refused') throw refusedBecause(done.refusal);
   }
 
   /** Otherwise the replacement would drain it again. */
   async function endReplacement(node: string, by: Actor): Promise<void> {
     const command = { type: 'EndReplacement', node, at: by.atMs } as const;
-    const own = metaOf({ ...by, requestId: `${by.requestId}/end` });
+    const own = { ...by, requestId: `${by.requestId}/end` };
     await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, own);
   }
 
@@ -104,7 +104,7 @@ export function departures(
       const { node, role, alive, isSelf } = await memberOf(request);
       const leaves = role !== 'witness' && (alive || isSelf) && !withoutDrain;
       if (leaves) await record({ type: 'BeginDeparture', node, aim: 'out', toPair, at: by.atMs }, by);
-      else await cluster.remove({ member: node, toPair, force: withoutDrain }, metaOf(by));
+      else await cluster.remove({ member: node, toPair, force: withoutDrain }, by);
       return { leaves };
     },
   };

@@ -12,6 +12,7 @@ import {
   replacementRow,
   votersOf,
 } from '#node/cluster/membership/member/replacement-steps.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ClusterMemberRow, ClusterStatus, PlannedReplacement } from './cluster-types.ts';
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
@@ -25,13 +26,12 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
   }
 
   async function end(by: Actor): Promise<void> {
-    const command = { type: 'EndReplacement', node: null, at: by.atMs } as const;
-    await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, by);
+    await perform(deps, replacementDecider, REPLACEMENT_STREAM, { type: 'EndReplacement', node: null }, by);
   }
 
   /** Cancels its departure, if any. A replacement that continues starts the departure again. */
   async function stopDeparture(node: string, by: Actor): Promise<void> {
-    const command = { type: 'CallOffDeparture', node, at: by.atMs } as const;
+    const command = { type: 'CallOffDeparture', node } as const;
     const own = { ...by, requestId: `${by.requestId}/stay` };
     await perform(deps, clusterDecider, CLUSTER_STREAM, command, own);
   }
@@ -40,7 +40,7 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
     replacementOf,
     /** Cancels the replacement without undoing completed steps. A completed replacement ends on its own. */
     async endReplacement(by: Actor) {
-      const started = foldStream(replacementDecider, await deps.ledger.readStream(REPLACEMENT_STREAM));
+      const started = await loadState(deps.ledger, replacementDecider, REPLACEMENT_STREAM);
       await end(by); // First, or the replacement would drain it again.
       if (started) await stopDeparture(started.node, by);
     },
@@ -62,7 +62,7 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
       const isSame = !isDone && (running?.node === member || running?.name === member);
       const { node, name, role } = isSame ? running : replaceable(status, member);
       const known = status.members.map((item) => item.node);
-      const request = { node, name, role, known, voters: votersOf(status), withoutDrain, at: by.atMs };
+      const request = { node, name, role, known, voters: votersOf(status), withoutDrain };
       const command = { type: 'BeginReplacement', ...request } as const;
       await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, by);
       if (status.departure?.givenUp) await stopDeparture(node, by);

@@ -13,7 +13,7 @@ import {
   machineStream,
 } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -47,7 +47,7 @@ export async function recordAction(deps: RecordDeps, act: MachineAction, by: Act
 export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
   for (const { act, by } of unrecordedActions(deps)) {
-    await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
+    await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, by);
     const left = unrecordedActions(deps).filter((pending) => pending.by.requestId !== by.requestId);
     writeDurable(fileOf(deps), JSON.stringify(left));
   }

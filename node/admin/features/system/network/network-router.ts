@@ -1,14 +1,6 @@
 /** Procedures for this host's network: view it, try a change, and keep or revert it. */
 import { z } from 'zod';
-import {
-  actorOf,
-  change,
-  forwardTo,
-  optionalReason,
-  read,
-  reason,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
@@ -37,9 +29,9 @@ export const networkRouter = router({
 
   keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(trialInput)
-    .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.keep({ id }, actorOf(ctx, why))),
+    .mutation(forwardTo((services) => services.network.keep)),
 
   undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(trialInput)
-    .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.undo({ id }, actorOf(ctx, why))),
+    .mutation(forwardTo((services) => services.network.undo)),
 });

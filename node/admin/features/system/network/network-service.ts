@@ -28,7 +28,7 @@ const NONE: Trials = { trial: null, last: null };
 const DNS_CLIENT_PROCESSES = ['fetch', 'send', 'receive'] as const;
 
 /** Returns null if this is not an appliance. */
-export function applianceKeeper(): NetworkDaemon | null {
+export function applianceDaemon(): NetworkDaemon | null {
   const socket = process.env.SEALGATE_NETWORK_SOCKET;
   return socket ? networkClient(socket) : null;
 }
@@ -127,7 +127,7 @@ export function rollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon | null)
   };
 }
 
-export const networkAlarms =
+export const networkAlerts =
   (daemon: NetworkDaemon | null): AlertSource =>
   async () => {
     if ((await trialsOf(daemon)).trial === null) return [];

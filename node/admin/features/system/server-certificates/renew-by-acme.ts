@@ -71,7 +71,7 @@ export async function renewDue(deps: RenewalDeps, stopped: AbortSignal): Promise
   }
 }
 
-export const renewalAlarms =
+export const renewalAlerts =
   (deps: RecordDeps): AlertSource =>
   () =>
     SERVERS.flatMap((name) => {

@@ -3,6 +3,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate 
 import { isIP } from 'node:net';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -111,8 +112,7 @@ async function orderOf(
   id: string,
 ): Promise<AcmeOrder> {
   const { server, trusted, account, ...options } = request;
-  const sealed = (secret: string): Promise<string> =>
-    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
+  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
   const trustedCas = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (trustedCas?.length === 0)
     throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');

@@ -5,7 +5,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type RestartReport, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
@@ -16,7 +15,7 @@ import {
   settingsText,
   writeSettings,
 } from '#node/platform/config/edit-settings.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
 import { differenceOf, entriesOf, withoutPasswords } from './settings-entries.ts';
 import type { SettingsOutcome } from './settings-types.ts';
@@ -55,7 +54,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(POLL_MS, null, { ref: false });
     if (!last?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
-    const change = foldStream(settingsDecider, await ledger.readStream(stream));
+    const change = await loadState(ledger, settingsDecider, stream);
     const now = new Map(entriesOf(settingsText(settings)).map(({ name, value }) => [name, value]));
     const isUndone = change?.entries.every(({ name, before }) => now.get(name) === before);
     if (isUndone && change?.problem === null) await recordRollback(problemIn(last));
@@ -71,7 +70,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   async function run(draft: SettingsDraft, by: Actor): Promise<SettingsOutcome> {
     const entries = differenceOf(draft);
     if (entries.length === 0) return { kind: 'unchanged', problem: '' };
-    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries, at: by.atMs }, by);
+    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, by);
     try {
       withSettingsErrors(() => writeSettings(draft));
     } catch (error) {

@@ -18,23 +18,18 @@ const changeBy = (keeper: Keeper) =>
       ctx.services.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
     );
 
+const readSettings = read({
+  access: 'system',
+  roles: ['network-operator', 'system-operator'],
+  alsoIn: ['network'],
+  scope: 'gateway',
+  past: false,
+  discloses: 'nothing',
+});
+
 export const settingsRouter = router({
-  state: read({
-    access: 'system',
-    roles: ['network-operator', 'system-operator'],
-    alsoIn: ['network'],
-    scope: 'gateway',
-    past: false,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.settings.state()),
-  preview: read({
-    access: 'system',
-    roles: ['network-operator', 'system-operator'],
-    alsoIn: ['network'],
-    scope: 'gateway',
-    past: false,
-    discloses: 'nothing',
-  })
+  state: readSettings.query(({ ctx }) => ctx.services.settings.state()),
+  preview: readSettings
     .input(z.strictObject({ entries }))
     .mutation(({ ctx, input }) => ctx.services.settings.preview(input.entries)),
   changeNetwork: changeBy('network'),

@@ -1,7 +1,6 @@
 /** Reads and changes `sealgate.yaml` for the admin server. */
 import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
@@ -10,6 +9,7 @@ import { valueAt } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import { type SettingsApplier, versionOf } from './apply-settings.ts';
 import { guardedDraft } from './guarded-draft.ts';
 import { differenceOf, ENTRY_NAMES, entriesOf, KEEPERS, withoutPasswords } from './settings-entries.ts';
@@ -48,13 +48,15 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
   return {
     async state(): Promise<SettingsState> {
       const isRestarting = applier.isBusy(); // Read this first: the record is written before the applier becomes idle.
-      const stored = await ledger.readStream(settingsStream(settings.node)).catch(throwRefusal);
+      const last = await loadState(ledger, settingsDecider, settingsStream(settings.node)).catch(
+        throwRefusal,
+      );
       return {
         node: settings.node,
         file: settingsFileOf(settings),
         isWritable: canWriteSettings(settings),
         ...inFile(settings),
-        last: foldStream(settingsDecider, stored),
+        last,
         isRestarting,
       };
     },
@@ -64,13 +66,10 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
     },
     /** Rejects entries that belong to the other role, and fails if the file no longer matches `version`. */
     async change(
-      {
-        keeper,
-        entries,
-        version,
-      }: { keeper: Keeper; entries: readonly WantedEntry[]; version?: string | undefined },
+      request: { keeper: Keeper; entries: readonly WantedEntry[]; version?: string | undefined },
       by: Actor,
     ): Promise<SettingsOutcome> {
+      const { keeper, entries, version } = request;
       const changes = entries.map(changeOf);
       const other = entries.find(({ name }) => KEEPERS.get(name) !== keeper);
       if (other)

@@ -96,7 +96,7 @@ export function loopsIn(answers: Answers, settings: Settings): Finding[] {
 /** Tests the given answers; `all` also includes the earlier ones. */
 export async function checkAnswers(
   deps: CheckDeps,
-  { asked: request, all, partner }: { asked: Answers; all: Answers; partner: string | null },
+  { current: request, all, partner }: { current: Answers; all: Answers; partner: string | null },
 ): Promise<Finding[]> {
   const { settings } = deps;
   const hostname = all.hostname ?? settings.hostname;

@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { SettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
@@ -13,7 +12,6 @@ import type { UsersService } from '#node/admin/features/users/users/users-servic
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
-  metaOf,
   perform,
   type ServiceDeps,
   throwRefusal,
@@ -25,6 +23,7 @@ import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
 import { internalListener, mailServerConfig } from './mail-server-config.ts';
@@ -69,7 +68,7 @@ async function applyLogChanges(deps: SetupDeps, { plan, draft, book }: Planned, 
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
-    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, metaOf(withNewRequestId(by))).catch(
+    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, withNewRequestId(by)).catch(
       throwRefusal,
     );
     await awaitReadModels(deps);
@@ -81,10 +80,10 @@ async function applyLogChanges(deps: SetupDeps, { plan, draft, book }: Planned, 
 export function setupService(deps: SetupDeps) {
   const { settings, ledger } = deps;
   const stream = firstRunStream(settings.node);
-  const run = async () => foldStream(firstRunDecider, await ledger.readStream(stream).catch(throwRefusal));
+  const readFirstRun = () => loadState(ledger, firstRunDecider, stream).catch(throwRefusal);
   return {
     async state(): Promise<SetupState> {
-      const { answers, isDeclined } = await run();
+      const { answers, isDeclined } = await readFirstRun();
       const { tryOut, hostname } = settings;
       const domains = domainsOf(deps);
       const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === DEMO_DOMAIN);
@@ -98,32 +97,27 @@ export function setupService(deps: SetupDeps) {
       };
     },
     async answer(answers: Answers, by: Actor) {
-      const command = { type: 'AnswerFirstRun', answers: validateAnswers(answers), at: by.atMs } as const;
+      const command = { type: 'AnswerFirstRun', answers: validateAnswers(answers) } as const;
       await perform(deps, firstRunDecider, stream, command, by);
     },
     async decline(by: Actor) {
-      await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
+      await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun' }, by);
     },
     /**
      * Queries DNS and the servers named in `answers`, without sending mail. `partner` is an external address for
      * testing the next hop.
      */
-    async check({
-      answers,
-      partner,
-    }: {
-      answers: Answers;
-      partner?: string | undefined;
-    }): Promise<readonly Finding[]> {
+    async check(input: { answers: Answers; partner?: string | undefined }): Promise<readonly Finding[]> {
+      const { answers, partner } = input;
       const request = validateAnswers(answers);
-      const all = { ...(await run()).answers, ...request };
-      return checkAnswers(deps, { asked: request, all, partner: partner ? addressOf(partner) : null });
+      const all = { ...(await readFirstRun()).answers, ...request };
+      return checkAnswers(deps, { current: request, all, partner: partner ? addressOf(partner) : null });
     },
     plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
-      (await planSetup(deps, (await run()).answers, leaveTryOut)).plan,
+      (await planSetup(deps, (await readFirstRun()).answers, leaveTryOut)).plan,
     /** Applies the plan, the settings last. After a failure, calling it again completes the rest. */
     async apply({ leaveTryOut }: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome> {
-      const all = await planSetup(deps, (await run()).answers, leaveTryOut);
+      const all = await planSetup(deps, (await readFirstRun()).answers, leaveTryOut);
       const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
       if (bad) throw new AdminRefusal('not-allowed', bad.text);
       return deps.applier.apply(all.draft, by, () => applyLogChanges(deps, all, by));

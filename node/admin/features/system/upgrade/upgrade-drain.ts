@@ -63,7 +63,7 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
     if (!isLeaving()) {
       // One request ID per step, so that an operator's cancellation is not overridden.
       const by = { ...byGateway(deps, node), requestId: `upgrade/${node}/${revision}` };
-      const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs } as const;
+      const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false } as const;
       await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
     }
     if (!isLeaving()) return { kind: 'fault', why: 'an operator has cancelled its drain' };
@@ -95,7 +95,7 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
 export async function endHandOver(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
   if (deps.models.gateways.departure?.node !== node || keepsDrained(deps.models.upgrade.last, node)) return;
   if (!(await departureBy(deps)).upgrade) return;
-  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node, at: by.atMs }, by);
+  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node }, by);
 }
 
 /** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */

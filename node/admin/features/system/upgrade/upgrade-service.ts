@@ -6,7 +6,7 @@ import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
   commonOffers,
   drainModeOf,
@@ -126,11 +126,9 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
   };
 }
 
-async function record(deps: UpgradeDeps, command: UpgradeCommand, by: Actor): Promise<void> {
+async function record(deps: UpgradeDeps, command: Undated<UpgradeCommand>, by: Actor): Promise<void> {
   await perform(deps, upgradeDecider, UPGRADE_STREAM, command, by);
 }
-
-const mapErrors = <T>(work: Promise<T>): Promise<T> => work.catch(throwRefusal);
 
 export type UpgradeService = ReturnType<typeof upgradeService>;
 
@@ -152,7 +150,7 @@ function upgradeService(
 
   return {
     async status(): Promise<UpgradeStatus> {
-      const { members } = await mapErrors(cluster.view());
+      const { members } = await cluster.view().catch(throwRefusal);
       const { last } = models.upgrade;
       const gateways = members.flatMap(({ name, role, version }) =>
         role === 'witness' ? [] : [{ name, version }],
@@ -161,12 +159,12 @@ function upgradeService(
         gateways,
         leftOut: last?.state === 'complete' ? outdatedGateways(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-        upgrade: last && (await mapErrors(rowOf(last))),
+        upgrade: last && (await rowOf(last).catch(throwRefusal)),
       };
     },
     /** Queries every gateway and changes nothing. */
     plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
-      planOf(await mapErrors(survey()), version, withoutDrain),
+      planOf(await survey().catch(throwRefusal), version, withoutDrain),
     /** Records the request; the gateways perform the steps. Rejects with the plan's obstacles, if any. */
     async begin(
       { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
@@ -175,29 +173,31 @@ function upgradeService(
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
       if (turnOf(last) !== null) throw refusal('another-upgrade');
-      const found = await mapErrors(survey());
+      const found = await survey().catch(throwRefusal);
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', `The upgrade cannot start: ${obstacles.join('; ')}.`);
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
-      await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);
+      await record(deps, { type: 'BeginUpgrade', ...request }, by);
     },
     /** Resumes after a failure, at the gateway where the upgrade stopped. */
     async goOn({ withoutDrain }: { withoutDrain: boolean }, by: Actor) {
-      const members = (await mapErrors(cluster.view())).members.map(({ node }) => node);
-      await record(deps, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
+      const members = (await cluster.view().catch(throwRefusal)).members.map(({ node }) => node);
+      await record(deps, { type: 'ResumeUpgrade', members, withoutDrain }, by);
     },
     /**
      * Installed versions stay, and a running installation finishes. A gateway that was drained for the upgrade accepts
      * mail again.
      */
     async cancel(by: Actor) {
-      await record(deps, { type: 'CallOffUpgrade', at: by.atMs }, by);
+      await record(deps, { type: 'CallOffUpgrade' }, by);
       // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
       if (departure)
-        await mapErrors(endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }));
+        await endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }).catch(
+          throwRefusal,
+        );
     },
   };
 }

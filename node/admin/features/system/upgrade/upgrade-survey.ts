@@ -1,6 +1,5 @@
 /** Collects the gateways' state for an upgrade: this one's from its status, and the others' through `peer`. */
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -10,6 +9,7 @@ import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { type GatewayFacts, gatewayFacts, type Survey } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
 const FACTS_MS = 30_000; // The other gateway has to query apt.
@@ -19,15 +19,8 @@ export interface SurveyDeps extends ServiceDeps {
   readonly others: Pick<OthersClient, 'waiting'>;
 }
 
-export interface Surveyor {
-  survey(): Promise<Survey>;
-  ownFacts(): Promise<GatewayFacts>;
-  unwell(): Promise<string>;
-  refusesMail(): Promise<string>;
-}
-
 /** Its methods reject with the ledger's errors. */
-export function surveyor(deps: SurveyDeps, service: StatusService, installer: Installer): Surveyor {
+export function surveyor(deps: SurveyDeps, service: StatusService, installer: Installer) {
   const { cluster, ledger, others, settings } = deps;
 
   async function readCluster() {
@@ -74,26 +67,21 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
   return {
     ownFacts,
     unwell: async () => unwell(await service.status({ quietly: true })),
-    async refusesMail() {
+    async refusesMail(): Promise<string> {
       if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
       const status = await service.status();
       if (isReady(status)) return '';
       return ['it accepts no mail', ...allAlerts(status, Date.now()).map(({ code }) => code)].join(', ');
     },
-    async survey() {
+    async survey(): Promise<Survey> {
       const { view, settling, members } = await readCluster();
       const surveyed = members.map(async ({ node, name, role, alive }) => {
         const isQueried = role !== 'witness' && alive !== false;
-        return {
-          node,
-          name,
-          role,
-          alive,
-          facts: isQueried ? await (node === view.self ? ownFacts() : factsOf(node)) : null,
-        };
+        const facts = isQueried ? await (node === view.self ? ownFacts() : factsOf(node)) : null;
+        return { node, name, role, alive, facts };
       });
       const all = await Promise.all(surveyed);
-      const replaced = foldStream(replacementDecider, await ledger.readStream(REPLACEMENT_STREAM));
+      const replaced = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
       const { operator } = await departureBy(deps);
       const departure = operator?.givenUp === '' ? operator : null;
       const leaving = departure?.aim === 'out' ? 'a gateway is leaving the cluster' : '';

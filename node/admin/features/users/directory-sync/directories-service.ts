@@ -7,22 +7,16 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
-import { conditionAfter } from './publishing.ts';
+import { conditionAfter, type PublishingDeps } from './publishing.ts';
 import type { Readings } from './readings.ts';
-import {
-  haltRefusal,
-  planned,
-  recordCondition,
-  type SyncDeps,
-  sendDirectoryCommand,
-  synchronise,
-} from './synchronise.ts';
+import { haltRefusal, planned, recordCondition, sendDirectoryCommand, synchronise } from './synchronise.ts';
 import { testServers } from './test-servers.ts';
 
-interface Deps extends SyncDeps {
+interface Deps extends PublishingDeps {
   readonly readings: Readings;
 }
 
@@ -31,14 +25,11 @@ export type DirectoriesService = ReturnType<typeof directoriesService>;
 export function directoriesService(deps: Deps) {
   const { models, keys, readings, nowMs } = deps;
 
-  async function sealPassword(settings: DirectorySettings): Promise<DirectorySettings> {
+  async function withSealedPassword(settings: DirectorySettings): Promise<DirectorySettings> {
     if (settings.user === null) return settings;
     const { dn, password } = settings.user;
-    const data = Buffer.from(password, 'utf8');
     const token =
-      password === ''
-        ? knownPassword(settings)
-        : await keys.sealToken({ purpose: 'server-password', data }).catch(throwRefusal);
+      password === '' ? knownPassword(settings) : await sealPassword(keys, password).catch(throwRefusal);
     return { ...settings, user: { dn, password: token } };
   }
 
@@ -75,10 +66,8 @@ export function directoriesService(deps: Deps) {
         return {
           settings: { ...settings, user: user && { dn: user.dn, password: '' } },
           ...{ isStarted, condition, isStale: isStale(directory, nowMs()) },
-          ...{
-            seats: seats.get(directoryKey(name)) ?? 0,
-            readAtMs: deps.past ? null : readings.lastMs(name),
-          },
+          seats: seats.get(directoryKey(name)) ?? 0,
+          readAtMs: deps.past ? null : readings.lastMs(name),
         };
       });
     },
@@ -92,18 +81,18 @@ export function directoriesService(deps: Deps) {
         );
       await sendDirectoryCommand(
         deps,
-        { type: 'SetDirectory', settings: await sealPassword(settings), at: by.atMs },
+        { type: 'SetDirectory', settings: await withSealedPassword(settings) },
         by,
       );
     },
     /** Its lists, users and seats are kept. */
     async remove({ name }: { name: string }, by: Actor) {
       if (models.directories.named(name) === null) throw refusal('no-such-directory');
-      await sendDirectoryCommand(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
+      await sendDirectoryCommand(deps, { type: 'RemoveDirectory', name }, by);
     },
     /** Records nothing. The directory need not be saved yet. */
     test: async ({ settings }: { settings: DirectorySettings }) =>
-      testServers(deps, await sealPassword(settings)),
+      testServers(deps, await withSealedPassword(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
       const plan = await readings.enqueue(() => planned(deps, name));
       if ('failure' in plan) throw unreachable(causeOf(plan.failure));

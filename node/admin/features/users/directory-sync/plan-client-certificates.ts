@@ -115,13 +115,8 @@ interface PersonEntries {
 }
 
 /** The entries of active users in our mail domains, by primary address. */
-function entriesByPerson({
-  models,
-  entries,
-  accounts,
-  people,
-  atMs,
-}: CertificateSources): Map<string, PersonEntries> {
+function entriesByPerson(sources: CertificateSources): Map<string, PersonEntries> {
+  const { models, entries, accounts, people, atMs } = sources;
   const withCertificates = new Map(entries.map((entry) => [entry.dn, entry]));
   const found = new Map<string, PersonEntries>();
   if (withCertificates.size === 0) return found;

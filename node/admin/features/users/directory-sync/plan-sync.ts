@@ -11,7 +11,7 @@ import {
 } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withGroupsAbove } from '#domain/users/nested-groups.ts';
-import type { Some } from '#node/admin/features/users/directory/directory-types.ts';
+import { sample } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
@@ -56,7 +56,6 @@ const hasNoMember = ({
   attributes: { member = [], uniquemember = [], memberuid = [] },
 }: DirectoryEntry): boolean => [...member, ...uniquemember, ...memberuid].every(({ length }) => length === 0);
 
-const PREVIEW_ROWS = 20; // Enough for a preview.
 const TOLERATED_LOSS = 2; // Two users may leave a small company or group on the same day.
 
 export interface SyncPlan {
@@ -188,14 +187,8 @@ function lostUsers(settings: DirectorySettings, { before, after, change }: Plann
   );
   const lost = change.gone.length + lostAttributes.length;
   if (!isMany(lost, before.size, settings)) return [];
-  return [
-    {
-      what: 'people',
-      name: settings.peopleList,
-      before: before.size,
-      after: after.size - lostAttributes.length,
-    },
-  ];
+  const remaining = after.size - lostAttributes.length;
+  return [{ what: 'people', name: settings.peopleList, before: before.size, after: remaining }];
 }
 
 /** Halts if a group loses many members. Only groups that rules use or that grant seats are checked. */
@@ -240,8 +233,6 @@ function lostCertificates(
   return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - vanished }];
 }
 
-const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
-
 function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
   const addresses = (kind: 'give' | 'retire'): string[] =>
     changes.flatMap((change) => (change.kind === kind ? [change.address] : []));
@@ -259,11 +250,8 @@ function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<
   };
 }
 
-function certificatesPreview({
-  size,
-  changes,
-  passedOver,
-}: ClientCertificatesPlan): ClientCertificatesPreview {
+function certificatesPreview(plan: ClientCertificatesPlan): ClientCertificatesPreview {
+  const { size, changes, passedOver } = plan;
   const addresses = (hasSome: boolean): string[] =>
     changes.flatMap(({ address, certificates }) => (certificates.length > 0 === hasSome ? [address] : []));
   return {

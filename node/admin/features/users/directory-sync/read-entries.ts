@@ -8,6 +8,7 @@ import {
   searchCertificates,
   searchServer,
 } from '#node/admin/features/users/directory/read-server.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { domainAbove } from '#node/platform/fetch/directory-base.ts';
@@ -181,7 +182,5 @@ export async function userOf(
   { keys }: Pick<ReadingPorts, 'keys'>,
   { user }: DirectorySettings,
 ): Promise<ServerRequest['user']> {
-  if (user === null) return null;
-  const password = await keys.openToken({ purpose: 'server-password', token: user.password });
-  return { dn: user.dn, password: Buffer.from(password).toString('utf8') };
+  return user && { dn: user.dn, password: await openPassword(keys, user.password) };
 }

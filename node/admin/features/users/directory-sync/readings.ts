@@ -1,4 +1,5 @@
 /** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 export interface Readings {
   enqueue<T>(read: () => Promise<T>): Promise<T>;
   note(name: string, atMs: number): void;
@@ -8,13 +9,8 @@ export interface Readings {
 
 export function readings(): Readings {
   const last = new Map<string, number>();
-  let running: Promise<unknown> = Promise.resolve();
   return {
-    enqueue(read) {
-      const done = running.then(read);
-      running = done.catch(() => {});
-      return done;
-    },
+    enqueue: concurrencyLimit(1),
     note: (name, atMs) => void last.set(name.toLowerCase(), atMs),
     lastMs: (name) => last.get(name.toLowerCase()) ?? null,
   };

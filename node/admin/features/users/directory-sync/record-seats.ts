@@ -6,7 +6,7 @@ import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SeatChange } from './plan-seats.ts';
 import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
@@ -17,11 +17,8 @@ export const recordSeats = (
   changes: readonly SeatChange[],
   meta: CommandMeta,
 ): Promise<void> =>
-  recordInBatches(
-    deps,
-    inOrder(changes),
-    { ...meta, requestId: `${meta.requestId}|seats` },
-    (change, own, first) => draftsOf(deps.models, directory, change, own, first),
+  recordInBatches(deps, inOrder(changes), stepOf(meta, 'seats'), (change, own, first) =>
+    draftsOf(deps.models, directory, change, own, first),
   );
 
 /** Orders the changes so that an address is released before someone else takes it. */

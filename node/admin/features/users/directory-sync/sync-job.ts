@@ -7,13 +7,13 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { conditionAfter } from './publishing.ts';
+import { conditionAfter, type PublishingDeps } from './publishing.ts';
 import type { Readings } from './readings.ts';
-import { recordCondition, type SyncDeps, type SyncResult, synchronise } from './synchronise.ts';
+import { recordCondition, type SyncResult, synchronise } from './synchronise.ts';
 
 const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.
 
-export interface SyncJobDeps extends SyncDeps {
+export interface SyncJobDeps extends PublishingDeps {
   readonly readings: Readings;
   /** Whether this gateway is the one that runs the job. */
   readonly leads: () => Promise<boolean>;

@@ -25,14 +25,14 @@ import type { PlannedImport } from '#node/admin/features/users/directory/plan-im
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
-  metaOf,
   perform,
   refusal,
   type ServiceDeps,
   throwRefusal,
+  type Undated,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
-import { appendWithRetry, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
@@ -41,14 +41,12 @@ import { readEntries } from './read-entries.ts';
 import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 import { recordSeats } from './record-seats.ts';
 
-export type SyncDeps = PublishingDeps & { readonly nowMs: () => number };
-
 export type SyncResult =
   | { readonly kind: 'done' | 'halted'; readonly preview: SyncPreview }
   | { readonly kind: 'silent'; readonly failure: FetchFailure };
 
 export async function planned(
-  deps: SyncDeps,
+  deps: PublishingDeps,
   name: string,
 ): Promise<SyncPlan | { readonly failure: FetchFailure }> {
   const { directories } = deps.models;
@@ -62,7 +60,7 @@ export async function planned(
 
 /** `confirmed` means that an operator has reviewed the preview. */
 export async function synchronise(
-  deps: SyncDeps,
+  deps: PublishingDeps,
   name: string,
   confirmed: boolean,
   by: Actor,
@@ -71,14 +69,14 @@ export async function synchronise(
   if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
   const { preview, people, groups, seats, certificates, publishing } = plan;
   if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
-  if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name, at: by.atMs }, by);
+  if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name }, by);
   const directory = directoryKey(name);
   const listed = new Set(
     certificates.changes.map(({ address }) => address).filter((item) => people.before.has(item)),
   );
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
-    const meta = { ...metaOf(by), requestId: `${by.requestId}|${areListed ? 'listed' : 'new'}` };
+    const meta = stepOf(by, areListed ? 'listed' : 'new');
     const unknown = areListed ? [] : certificates.unknown;
     return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
   };
@@ -87,7 +85,7 @@ export async function synchronise(
   await recordHolders(false);
   for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
   await recordHolders(true);
-  if (seats) await recordSeats(deps, directory, seats.changes, metaOf(by)).catch(throwRefusal);
+  if (seats) await recordSeats(deps, directory, seats.changes, by).catch(throwRefusal);
   return {
     kind: 'done',
     preview: { ...preview, published: publishing && (await publish(deps, publishing, by)) },
@@ -121,7 +119,7 @@ async function importList(
     };
     const decision = peopleListDecider.decide(command, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
-    const meta = { ...metaOf(by), requestId: `${by.requestId}|${kind}|${from}` };
+    const meta = stepOf(by, `${kind}|${from}`);
     const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
     await appendWithRetry(deps.ledger, drafts, { stream, version }).catch(throwRefusal);
     state = decision.events.reduce(peopleListDecider.evolve, state);
@@ -138,17 +136,16 @@ export async function recordCondition(
 ): Promise<void> {
   const known = deps.models.directories.named(name)?.condition;
   if (known && isSameCondition(known, condition)) return;
-  await sendDirectoryCommand(deps, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
+  await sendDirectoryCommand(deps, { type: 'TellDirectoryCondition', name, condition }, by);
 }
 
 /** Each command of a request needs its own request ID. */
 export async function sendDirectoryCommand(
   deps: ServiceDeps,
-  command: DirectoriesCommand,
+  command: Undated<DirectoriesCommand>,
   by: Actor,
 ): Promise<void> {
-  const own = { ...by, requestId: `${by.requestId}|${command.type}` };
-  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, own);
+  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, stepOf(by, command.type));
 }
 
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
@@ -178,7 +175,7 @@ async function recordClientCertificates(
 ): Promise<void> {
   const { certificates, directories } = deps.models;
   const at = meta.atMs;
-  const metaFor = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|${what}` });
+  const metaFor = (what: string): CommandMeta => stepOf(meta, what);
   await recordInBatches(deps, unknown, metaFor('certificates'), (facts, own, first) => {
     const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(

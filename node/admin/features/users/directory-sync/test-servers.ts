@@ -42,15 +42,9 @@ export async function testServers(ports: TestPorts, settings: DirectorySettings)
   const tests = await Promise.all(
     settings.servers.map((server) => testServer(ports, settings, requestTo(server, settings, user))),
   );
-  const first = tests.find(({ finding }) => finding === 'well') ?? {
-    ...{ people: [], groups: [], notAsked: [] },
-  };
-  return {
-    servers: tests.map(({ server, finding, detail }) => ({ server, finding, detail })),
-    people: first.people,
-    groups: first.groups,
-    notAsked: first.notAsked,
-  };
+  const { people = [], groups = [], notAsked = [] } = tests.find(({ finding }) => finding === 'well') ?? {};
+  const servers = tests.map(({ server, finding, detail }) => ({ server, finding, detail }));
+  return { servers, people, groups, notAsked };
 }
 
 type ServerResult = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'>;

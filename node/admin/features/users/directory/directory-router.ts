@@ -38,15 +38,18 @@ const requestOf = ({ base64, ...rest }: z.infer<typeof file>) => ({
   bytes: Buffer.from(base64, 'base64'),
 });
 
+/** A query about users that the rule editor needs too. */
+const readForRules = read({
+  access: 'people',
+  roles: ['user-operator', 'policy-operator'],
+  alsoIn: ['rules'],
+  scope: 'gateway',
+  past: true,
+  discloses: 'nothing',
+});
+
 export const directoryRouter = router({
-  lists: read({
-    access: 'people',
-    roles: ['user-operator', 'policy-operator'],
-    alsoIn: ['rules'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.directory.lists()),
+  lists: readForRules.query(({ ctx }) => ctx.services.directory.lists()),
 
   /** The groups and attributes available to rules. */
   names: read({
@@ -66,25 +69,11 @@ export const directoryRouter = router({
     };
   }),
 
-  about: read({
-    access: 'people',
-    roles: ['user-operator', 'policy-operator'],
-    alsoIn: ['rules'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  })
+  about: readForRules
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.about(input)),
 
-  person: read({
-    access: 'people',
-    roles: ['user-operator', 'policy-operator'],
-    alsoIn: ['rules'],
-    scope: 'gateway',
-    past: true,
-    discloses: 'nothing',
-  })
+  person: readForRules
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.person(input)),
 

@@ -76,28 +76,25 @@ export function directoryService(
       if (preview.idleRules.length > 0 && !request.confirmed) throw endsRules(preview.idleRules);
       const { list, kind, size } = preview;
       const command = {
-        type: 'ImportPeopleList' as const,
+        type: 'ImportPeopleList',
         ...{ list, kind, version, size },
         set: [...change.added, ...change.changed],
         gone: change.gone,
         losing: change.losing.length,
         confirmed: request.confirmed,
-        at: by.atMs,
-      };
+      } as const;
       await perform(deps, peopleListDecider, peopleListStream(list), command, by);
       return preview;
     },
     async remove({ list }: { list: string }, by: Actor) {
-      const command = { type: 'RemovePeopleList' as const, at: by.atMs };
-      await perform(deps, peopleListDecider, peopleListStream(list), command, by);
+      await perform(deps, peopleListDecider, peopleListStream(list), { type: 'RemovePeopleList' }, by);
     },
     /** Previews which of our users' certificates the directory lacks. Changes nothing. */
     certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),
     writeCertificates: writeCertificates.bind(null, deps),
     seats: async (): Promise<Seats> => people.seats(),
     async limitSeats({ limit }: { limit: number | null }, by: Actor) {
-      const command = { type: 'ChooseSeatLimit' as const, limit, at: by.atMs };
-      await perform(deps, seatsDecider, SEATS_STREAM, command, by);
+      await perform(deps, seatsDecider, SEATS_STREAM, { type: 'ChooseSeatLimit', limit }, by);
     },
   };
 }

@@ -28,6 +28,13 @@ export interface Some<T> {
   readonly first: readonly T[];
 }
 
+export const PREVIEW_ROWS = 20; // Enough for a preview.
+
+export const sample = <T>(all: readonly T[]): Some<T> => ({
+  count: all.length,
+  first: all.slice(0, PREVIEW_ROWS),
+});
+
 /** What an import would change, or has changed. */
 export interface ImportPreview {
   readonly list: string;

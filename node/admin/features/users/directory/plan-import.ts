@@ -9,10 +9,8 @@ import { type ListKind, removesTooMany } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ImportPreview, ImportRequest, Some } from './directory-types.ts';
+import { type ImportPreview, type ImportRequest, PREVIEW_ROWS, sample } from './directory-types.ts';
 import { type ReadList, readList } from './read-list.ts';
-
-const PREVIEW_ROWS = 20; // Enough for a preview.
 
 export interface PlannedImport {
   readonly change: ListChange;
@@ -126,8 +124,6 @@ function previewOf(
     ...warnings,
   };
 }
-
-const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
 
 function sampleOf(entries: readonly ListEntry[]): string | null {
   for (const { name, also, attributes, groups } of entries) {

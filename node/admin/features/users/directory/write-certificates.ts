@@ -6,13 +6,13 @@ import {
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { CertificatesPreview, CertificatesRequest, Some } from './directory-types.ts';
+import { stepOf } from '#node/storage/ledger/execute.ts';
+import { type CertificatesPreview, type CertificatesRequest, sample } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
 import { directoryRefusal, searchServer, serverOf } from './read-server.ts';
 
 type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
 
-const PREVIEW_ROWS = 20; // Enough for a preview.
 const ENTRIES_PER_BATCH = 200; // Each batch is recorded, even if the server fails afterwards.
 
 export async function previewCertificates(
@@ -51,14 +51,8 @@ export async function writePlanned(
     const entries = batch
       .filter(({ change }) => !rejected.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
-    const command = {
-      type: 'RecordWrittenCertificates',
-      server: request.server,
-      entries,
-      at: by.atMs,
-    } as const;
-    const own = { ...by, requestId: `${by.requestId}|${at}` };
-    await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, own);
+    const command = { type: 'RecordWrittenCertificates', server: request.server, entries } as const;
+    await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, stepOf(by, at));
   }
   return publishingPreview(plan, refused);
 }
@@ -69,8 +63,6 @@ async function planned(deps: Deps, request: CertificatesRequest, atMs: number): 
   if (result.kind !== 'ok') throw directoryRefusal(result);
   return planCertificates(deps.models, result.entries, request.alsoSmime, atMs);
 }
-
-const sample = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, PREVIEW_ROWS) });
 
 export function publishingPreview(
   { entries, absent, hidden }: CertificatesPlan,

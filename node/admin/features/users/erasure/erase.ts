@@ -34,7 +34,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { type FindDeps, findPersonalData } from './find-personal-data.ts';
 
@@ -73,8 +73,7 @@ export async function executeErasure(
     const due = { ...goes, 'data-key': all.goes['data-key'] ?? [] };
     const step = steps(deps, address, all.goes);
     for (const kind of ERASED_KINDS)
-      for (const id of due[kind] ?? [])
-        await step[kind](id, { ...now, requestId: `${now.requestId}|${kind}|${id}` });
+      for (const id of due[kind] ?? []) await step[kind](id, stepOf(now, `${kind}|${id}`));
     await wait(SETTLE_MS);
   }
   throw new AdminRefusal(
@@ -109,10 +108,7 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
     async 'own-certificate'(id, by) {
       // External senders must stop encrypting to a key that no longer exists.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await deps.authority.revoke(id, 'cessationOfOperation', {
-          ...by,
-          requestId: `${by.requestId}|revoke`,
-        });
+        await deps.authority.revoke(id, 'cessationOfOperation', stepOf(by, 'revoke'));
       await certificate(id, by);
     },
     certificate,

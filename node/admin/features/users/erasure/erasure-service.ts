@@ -14,7 +14,7 @@ import type { Consequence } from '#domain/users/erasure/statement.ts';
 import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
-import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QueueRow, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
@@ -137,13 +137,8 @@ async function waitingOf({ queue }: ErasureDeps, address: string): Promise<Erasu
     queue.heldEverywhere(heldQuerySchema.parse({ search: address })),
     queue.queuedEverywhere(queuedQuerySchema.parse({ search: address })),
   ]);
-  const involvesAddress = ({
-    sender,
-    recipients,
-  }: {
-    sender: string;
-    recipients: readonly string[];
-  }): boolean => [sender, ...recipients].map(addressKey).includes(address);
+  const involvesAddress = ({ sender, recipients }: Pick<QueueRow, 'sender' | 'recipients'>): boolean =>
+    [sender, ...recipients].map(addressKey).includes(address);
   // The queue lists some quarantined messages too.
   const heldIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
   let mails = -lists[1].rows.filter(

@@ -95,7 +95,6 @@ const assignedElsewhere = ({ reach }: ReadModels, key: string, address: string):
 
 export interface FindDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly nowMs: () => number;
 }
 
 export interface PersonalData {

@@ -23,7 +23,7 @@ export type AppointRequest = Omit<DeputyRow, 'isActive'>;
 
 export type DelegatesService = ReturnType<typeof delegatesService>;
 
-export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
+export function delegatesService(deps: ServiceDeps) {
   const { models, nowMs } = deps;
   const internalAddress = (text: string): string => {
     const address = addressOf(text);
@@ -55,12 +55,10 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
           'not-allowed',
           `${deputy} is also absent during that period, so the mail would be forwarded in a loop.`,
         );
-      const command = { type: 'AppointDeputy' as const, ...delegation, at: by.atMs };
-      await perform(deps, deputyDecider, deputyStream(address), command, by);
+      await perform(deps, deputyDecider, deputyStream(address), { type: 'AppointDeputy', ...delegation }, by);
     },
     async dismiss({ address }: { address: string }, by: Actor) {
-      const command = { type: 'DismissDeputy' as const, at: by.atMs };
-      await perform(deps, deputyDecider, deputyStream(addressOf(address)), command, by);
+      await perform(deps, deputyDecider, deputyStream(addressOf(address)), { type: 'DismissDeputy' }, by);
     },
   };
 }

@@ -22,11 +22,7 @@ const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
 
 export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
-    .input(
-      z.strictObject({
-        ...pageInput('address', 'name', 'sinceMs'),
-      }),
-    )
+    .input(z.strictObject(pageInput('address', 'name', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.people.list(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })

@@ -1,6 +1,11 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
-import { mailDomainDecider, mailDomainStream, type RecipientCheck } from '#domain/users/mail-domain.ts';
+import {
+  type MailDomainCommand,
+  mailDomainDecider,
+  mailDomainStream,
+  type RecipientCheck,
+} from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
@@ -9,14 +14,14 @@ import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts'
 import {
   awaitReadModels,
   matches,
-  metaOf,
   paginate,
   perform,
   refusal,
   type ServiceDeps,
   toRefusal,
+  type Undated,
 } from '#node/admin/server/api/service-deps.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 import { addressOf, domainOf } from './parse-address.ts';
 import { type ListedUser, parseUserList } from './user-list.ts';
 
@@ -86,7 +91,7 @@ async function enroll(deps: ServiceDeps, person: ListedUser, by: Actor): Promise
     const name = person.name.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').slice(0, NAME_CHARS_MAX);
     const { language } = domain.settings;
     const command = { type: 'EnrolPerson' as const, address, name, language, at: by.atMs };
-    const meta = { ...metaOf(by), requestId: `${by.requestId}|${address}` };
+    const meta = stepOf(by, address);
     const done = await execute(deps.ledger, personDecider, personStream(address), command, meta);
     if (done.kind === 'refused') throw refusal(done.refusal);
     return { address, outcome: done.events.length > 0 ? 'enrolled' : 'already-known', note: '' };
@@ -100,6 +105,13 @@ export type UsersService = ReturnType<typeof usersService>;
 
 export function usersService(deps: ServiceDeps) {
   const { models } = deps;
+  const changeDomain = async (
+    domain: string,
+    command: Undated<MailDomainCommand>,
+    by: Actor,
+  ): Promise<void> => {
+    await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+  };
   return {
     async list(request: PageRequest): Promise<Page<PersonRow>> {
       const rows = [...models.people.people()]
@@ -125,8 +137,7 @@ export function usersService(deps: ServiceDeps) {
       const person = await perform(deps, personDecider, stream, command, by);
       // From now on, the seat is managed by operators rather than a directory.
       if (person.status === 'enrolled' && person.link) {
-        const own = { ...by, requestId: `${by.requestId}|link` };
-        await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
+        await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null }, stepOf(by, 'link'));
       }
     },
     /** Enrols everyone in a CSV or LDIF file. A rejected row does not stop the others. */
@@ -134,7 +145,7 @@ export function usersService(deps: ServiceDeps) {
     /** Removes the seat. The keys are kept for decrypting old mail. */
     async withdraw({ address }: { address: string }, by: Actor) {
       const canonical = addressOf(address);
-      await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
+      await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson' }, by);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
       const people = [...models.people.people()];
@@ -157,45 +168,24 @@ export function usersService(deps: ServiceDeps) {
     ) {
       const canonical = domainOf(domain);
       const chosen = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
-      const settings = {
-        enrolAtFirstNeed: true,
-        certificatesPerPerson: 'two' as const,
-        language: 'en' as const,
-      };
-      const command = {
-        type: 'AddMailDomain' as const,
-        domain: canonical,
-        settings,
-        organisation: chosen,
-        at: by.atMs,
-      };
-      await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
+      const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+      await changeDomain(
+        domain,
+        { type: 'AddMailDomain', domain: canonical, settings, organisation: chosen },
+        by,
+      );
     },
     async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
       const canonical = domainOf(domain);
       const known = [...models.people.domains()].find((row) => row.domain === canonical);
       if (!known) throw new AdminRefusal('unknown', 'This is not one of your mail domains.');
-      const settings = { ...known.settings, language };
-      const command = { type: 'ChangeMailDomain' as const, settings, at: by.atMs };
-      await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
+      await changeDomain(domain, { type: 'ChangeMailDomain', settings: { ...known.settings, language } }, by);
     },
-    async setRecipientCheck({ domain, check }: { domain: string; check: RecipientCheck }, by: Actor) {
-      const command = { type: 'ChooseRecipientCheck' as const, check, at: by.atMs };
-      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
-    },
-    async setPublished({ domain, published }: { domain: string; published: boolean }, by: Actor) {
-      const command = { type: 'ChoosePublication' as const, published, at: by.atMs };
-      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
-    },
-    async removeDomain({ domain }: { domain: string }, by: Actor) {
-      const canonical = domainOf(domain);
-      await perform(
-        deps,
-        mailDomainDecider,
-        mailDomainStream(canonical),
-        { type: 'RemoveMailDomain', at: by.atMs },
-        by,
-      );
-    },
+    setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, by: Actor) =>
+      changeDomain(domain, { type: 'ChooseRecipientCheck', check }, by),
+    setPublished: ({ domain, published }: { domain: string; published: boolean }, by: Actor) =>
+      changeDomain(domain, { type: 'ChoosePublication', published }, by),
+    removeDomain: ({ domain }: { domain: string }, by: Actor) =>
+      changeDomain(domain, { type: 'RemoveMailDomain' }, by),
   };
 }

@@ -52,13 +52,13 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
         JSON.stringify(await handleAlertEmailRequest(others[Number(node)]!.parts, JSON.parse(question))),
     },
   };
-  const watching = { ...real.parts, alarmWatch: createAlertMonitor(parts) };
+  const watching = { ...real.parts, alertMonitor: createAlertMonitor(parts) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
   await alertsService(watching).setChannel(channel, real.by('cli'));
   return {
     parts,
     endSend,
-    look: () => watching.alarmWatch.update([gone]),
+    look: () => watching.alertMonitor.update([gone]),
     setLevel: (level: RunLevel) => writeRunLevel(layout, { level, sinceMs: 0, actor: 'cli', reason: 'test' }),
     queued: () => (existsSync(layout.queueReady) ? readdirSync(layout.queueReady).length : 0),
     problems: async () => (await channelAlerts(watching)(0)).map(({ facts }) => facts.problem).join(),

@@ -61,7 +61,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     ...more,
   });
 }
-const portOf = (watch: AlertMonitor) => alertsService({ ...real.parts, alarmWatch: watch });
+const portOf = (watch: AlertMonitor) => alertsService({ ...real.parts, alertMonitor: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook receives from a poll after this many minutes. */
@@ -153,7 +153,7 @@ it('sends a cluster alert from one gateway, and from the next when that one is d
 
 it('reports a failing channel, and later sends it what it missed', async () => {
   const watch = watchOf();
-  const failing = async () => channelAlerts({ ...real.parts, alarmWatch: watch })(0);
+  const failing = async () => channelAlerts({ ...real.parts, alertMonitor: watch })(0);
   status = 503;
   await look(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
   assert.deepEqual(

@@ -16,7 +16,7 @@ import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { backupAlerts } from '#node/admin/features/system/backup/backup-alerts.ts';
-import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
+import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { type BackupService, backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import type { BackupPlanChange } from '#node/admin/features/system/backup/backup-types.ts';
 import { removeExpired } from '#node/admin/features/system/backup/make-backup.ts';
@@ -37,7 +37,7 @@ let portWith: (allowPrivate: string[]) => BackupService;
 
 before(async () => {
   stage = await realParts();
-  const runner = backupRunner(stage.parts);
+  const runner = new BackupRunner(stage.parts);
   await runner.stop(); // Only the plan is tested here.
   portWith = (allowPrivate) => {
     const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };

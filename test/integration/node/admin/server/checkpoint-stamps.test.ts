@@ -11,7 +11,7 @@ import { STAMPS_STREAM } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import {
-  checkpointStampAlarms,
+  checkpointStampAlerts,
   checkpointStampsService,
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
@@ -57,7 +57,7 @@ after(async () => {
 const kinds = async (): Promise<string[]> =>
   (await parts.ledger.readStream(STAMPS_STREAM)).map(({ kind }) => kind.replace('Checkpoint', ''));
 const alarms = async (): Promise<string[]> =>
-  (await checkpointStampAlarms(parts.models)(0)).map(({ sentence }) => sentence);
+  (await checkpointStampAlerts(parts.models)(0)).map(({ sentence }) => sentence);
 async function exported(): Promise<string> {
   const file = join(clock.folder, 'log.jsonl');
   await exportLog(parts.ledger, file);

@@ -9,7 +9,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { DomainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
-import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { renewPeople } from '#node/pki/ca/renewal.ts';
@@ -66,7 +66,7 @@ describe('the keys of a mail domain', () => {
   it('are renewed automatically in the last month before the certificate expires', async () => {
     const { parts } = stage;
     const renew = () =>
-      renewPeople(parts, parts.authority, parts.models, metaOf(stage.by('cli')), assert.fail);
+      renewPeople(parts, parts.authority, parts.models, stage.by('cli'), assert.fail);
     assert.equal(await renew(), 0);
     stage.advance(710 * DAY_MS);
     const before = await inUse();

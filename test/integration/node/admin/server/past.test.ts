@@ -78,7 +78,7 @@ describe('the services for a past time', () => {
       return {
         services: ports,
         trace: {} as PastView['trace'],
-        within: scopedServices({ services: ports }, then, async () => []),
+        within: scopedServices(ports, then, async () => []),
         stop: async () => {},
       };
     });

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
-import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
+import { breakGlassAlerts } from '#node/admin/features/access/operators/break-glass.ts';
 import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -153,7 +153,7 @@ describe('an authenticator app', () => {
 
   it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
     const { id, password } = await two.all.a.port.makeBreakGlass(cli());
-    const alarms = async (at: 'a' | 'b') => (await breakGlassAlarms(two.all[at].parts)(0)).length;
+    const alarms = async (at: 'a' | 'b') => (await breakGlassAlerts(two.all[at].parts)(0)).length;
     two.log.isWritable = false;
     assert.equal(await two.browser().signIn('b', 'tina', { code: nextCode() }), 'no-codes-now');
     const rescuer = two.browser();

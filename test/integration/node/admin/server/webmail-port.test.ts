@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
-import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -32,7 +32,7 @@ describe('webmail administration', () => {
     port = webmailService({ ...real.parts, traces });
     const { parts, by } = real;
     const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
-    await openAccount(parts, mia, parts.models.pdf.policy, mail, metaOf(by('anna', 'first mail')));
+    await openAccount(parts, mia, parts.models.pdf.policy, mail, by('anna', 'first mail'));
     await awaitReadModels(parts);
   });
   after(() => real.stop());

@@ -81,7 +81,7 @@ export interface DemoState {
   keyHome: MasterKeyStatus;
   replacing: (Replacement & { readonly reason: string }) | null;
   /** Queries other gateways instead of only this one. */
-  askTraces: QueryGateways | null;
+  queryGateways: QueryGateways | null;
   drain: DrainState;
   readonly commands: { name: string; by: Actor }[];
   published: RuleSet;
@@ -330,7 +330,7 @@ export function demoState(nowMs: () => number = Date.now): DemoState {
     keyHome: { home: 'software', move: null, gateways: [], missing: [], surplus: [] },
     replacing: null,
     upgrade: null,
-    askTraces: null,
+    queryGateways: null,
     drain: { draining: false, left: 5, inLine: 0, queued: 3, held: 2, handedOver: 0, waitsFor: '' },
     mailbox: [mail('m1', 'smime-encrypted', true), mail('m2', 'clear', false)],
     commands: [],

@@ -68,7 +68,7 @@ export async function runningWeb({
   const alone: QueryGateways = async (question) => [
     { node: '', name: '', sources: (await held.answer(question)).sources },
   ];
-  const trace = clusterTraces((question) => (state.askTraces ?? alone)(question));
+  const trace = clusterTraces((question) => (state.queryGateways ?? alone)(question));
   const ports = { ...demoPorts(state), ...realPorts };
   const server = await startWebServer(
     { settings, layout, log },

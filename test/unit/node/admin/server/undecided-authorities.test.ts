@@ -28,12 +28,12 @@ const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayResp
 });
 
 it('are merged into one row, whichever gateway received the messages, even if one does not respond', async () => {
-  const askGateways = async (): Promise<GatewayResponse[]> => [
+  const queryGateways = async (): Promise<GatewayResponse[]> => [
     gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
     gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),
     gateway('c', null),
   ];
-  const parts = { models: new ReadModels(), askGateways } as unknown as AuthoritiesDeps;
+  const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
   const [row, ...others] = await undecidedMethods(parts).undecided();
   assert.deepEqual(others, []);
   assert.deepEqual(
