@@ -13,7 +13,7 @@ import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { hsmClient } from '#node/pki/hsm/client.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';

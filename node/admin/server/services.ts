@@ -35,8 +35,7 @@ import { type DigestService, digestService } from '#node/admin/features/mail/que
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
@@ -53,14 +52,13 @@ import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-sta
 import { decisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
 import type { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import { dryRunLookups } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
-import { dryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
+import { dryRunLookups, dryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
-import { backupAlerts } from '#node/admin/features/system/backup/backup-alerts.ts';
 import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { backupService } from '#node/admin/features/system/backup/backup-service.ts';
+import { backupAlerts } from '#node/admin/features/system/backup/backup-status.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
-import { systemAlerts } from '#node/admin/features/system/host/system-alerts.ts';
+import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import {
   applianceDaemon,
@@ -72,11 +70,10 @@ import { serverCertificatesService } from '#node/admin/features/system/server-ce
 import { settingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import { setupService } from '#node/admin/features/system/setup/setup-service.ts';
-import { upgradeAlerts } from '#node/admin/features/system/upgrade/upgrade-alerts.ts';
-import { upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { upgradeAlerts, upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import type { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
@@ -164,7 +161,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const services = {
     status,
     alarms: alertsService(deps),
-    certificates: certificatesService({ ...deps, judge: validator, authority }),
+    certificates: certificatesService({ ...deps, validator, authority }),
     imports: importsService(deps),
     approvals: approvalsService(deps, access),
     keySearch: keySearchService(deps),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -2,7 +2,7 @@
  * P3 with HSM keys: S/MIME sign + encrypt end to end with an RSA-2048 signing key in SoftHSM, against a sender on the
  * same gateway whose key is in the log.
  */
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { benchGateway, importFile, PARTNER, protectedBy } from './bench-gateway.ts';
 import { type BenchRow, inTurns, rowOf } from './bench-row.ts';

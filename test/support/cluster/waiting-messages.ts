@@ -1,5 +1,5 @@
 /** Messages that stay in a cluster: quarantined by a rule, or deferred by the next hop. */
-import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
 import type { ScratchCluster } from './run-cluster.ts';
@@ -7,7 +7,7 @@ import type { ScratchCluster } from './run-cluster.ts';
 /** From now on messages to `held@…` are quarantined, on all of these gateways. */
 export async function quarantineByRule(cluster: ScratchCluster, gateways: readonly Gateway[]): Promise<void> {
   const { admin } = gateways[0]!;
-  const { version, published } = await admin.query<RuleBookState>('policy.state');
+  const { version, published } = await admin.query<RuleSetState>('policy.state');
   const rule = { name: 'review', when: { recipient: 'held@*' }, passes: [{ actions: [{ do: 'hold' }] }] };
   const book = { ...published!.book, rules: [rule, ...published!.book.rules] };
   await admin.change('policy.saveDraft', { book, version });

@@ -89,6 +89,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   GroupOperand: 'AskedGroup',
   GroupPath: 'GroupWay',
   KeyStoreKind: 'KeyHome',
+  ManagingRole: 'Keeper',
   MasterKeyStatus: 'KeyHomeRow',
   OptionalFeature: 'Dispensable',
   Party: 'Who',

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { CertificateDetail } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { ownAuthorities } from '../../support/gateway/own-authorities.ts';

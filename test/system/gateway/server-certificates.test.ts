@@ -11,7 +11,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { readAcmeOrder, saveAcmeOrder } from '#node/admin/features/system/server-certificates/acme-order.ts';
+import {
+  readAcmeOrder,
+  saveAcmeOrder,
+} from '#node/admin/features/system/server-certificates/order-by-acme.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';

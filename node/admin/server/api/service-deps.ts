@@ -209,3 +209,12 @@ export function matches(search: string, ...texts: readonly string[]): boolean {
   const wanted = search.toLowerCase();
   return wanted === '' || texts.some((text) => text.toLowerCase().includes(wanted));
 }
+
+/** Validates an organisation name entered by an operator. */
+export function knownOrganisation(
+  { organisations }: Pick<ReadModels, 'organisations'>,
+  name: string,
+): string {
+  if (!organisations.has(name)) throw new AdminRefusal('unknown', 'There is no organisation with this name.');
+  return name;
+}

@@ -7,7 +7,7 @@ import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import { Problem } from './problem.ts';
 import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
-import type { TokenRow } from './tokens-types.ts';
+import type { TokenRow } from './tokens-service.ts';
 
 export interface TokenCaller {
   readonly caller: Caller;

@@ -14,7 +14,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
-import type { TokenRow } from './tokens-types.ts';
+import type { TokenRow } from './tokens-service.ts';
 
 const DEFAULT_DAYS = 90;
 const SCOPES_MAX = 100; // Beyond this, use topic scopes.

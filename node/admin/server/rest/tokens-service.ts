@@ -3,11 +3,22 @@ import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
 import { idempotent } from './idempotency.ts';
-import type { TokenRow } from './tokens-types.ts';
+
+export interface TokenRow {
+  /** The token's name with a random suffix. */
+  readonly id: string;
+  /** `operator/<id>`, or `cli`. */
+  readonly maker: string;
+  readonly scope: readonly string[];
+  /** If null, the token sees whatever its creator sees. */
+  readonly organisation: string | null;
+  readonly madeAtMs: number;
+  readonly untilMs: number;
+  readonly state: 'valid' | 'expired' | 'revoked' | 'maker-disabled';
+}
 
 const TOKEN_BYTES = 32;
 const TOKEN_PREFIX = 'sgt_'; // Lets secret scanners find a token in a repository.

@@ -8,20 +8,13 @@
 import type { Configuration, CustomFetch } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import { openSecret } from './sealed-values.ts';
+import { type Checks, openSecret } from './sealed-values.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
 /** A page rather than a procedure: a browser arriving from another site sends no cookie, and the API would reject it. */
 const RETURN_PATH = '/sign-in/return';
 const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // A user is waiting; a key set is a few kilobytes.
 const PROBLEM_CHARS_MAX = 400;
-
-export interface Checks {
-  readonly page: string;
-  readonly state: string;
-  readonly nonce: string;
-  readonly verifier: string;
-}
 
 export interface Person {
   readonly subject: string;

@@ -2,8 +2,7 @@
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
 
 export interface OperatorRow {

@@ -15,20 +15,21 @@ export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string
 export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<string> =>
   Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(throwRefusal)).toString();
 
+/** What a sign-in at the identity provider is checked against when the browser returns. */
+export interface Checks {
+  readonly page: string;
+  readonly state: string;
+  readonly nonce: string;
+  readonly verifier: string;
+}
+
 /** The payload of each kind of ticket. */
 interface Tickets {
   /** Sealing makes each ticket unique, so the ticket itself serves as the challenge. */
   readonly challenge: Record<never, never>;
   readonly app: { readonly operator: string; readonly secret: string };
-  readonly provider: {
-    readonly issuer: string;
-    readonly page: string;
-    readonly state: string;
-    readonly nonce: string;
-    readonly verifier: string;
-    /** The session to confirm; null for a sign-in. */
-    readonly confirms: string | null;
-  };
+  /** `confirms` is the session to confirm; null for a sign-in. */
+  readonly provider: Checks & { readonly issuer: string; readonly confirms: string | null };
 }
 
 export function sealTicket<Kind extends keyof Tickets>(

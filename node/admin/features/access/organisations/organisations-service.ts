@@ -7,8 +7,7 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 export interface OrganisationRow {
   /** The organisation named `first` owns every mail domain that is not assigned to another. */
@@ -61,8 +60,8 @@ export function organisationsService(deps: ServiceDeps) {
     },
     /** Fails while the organisation has mail domains or operators. */
     async remove({ name }: { name: string }, by: Actor) {
-      const { domains, operators: theirs } = rowOf(knownOrganisation(deps.models, name));
-      const left = [...domains, ...theirs];
+      const { domains, operators: members } = rowOf(knownOrganisation(deps.models, name));
+      const left = [...domains, ...members];
       if (left.length > 0)
         throw new AdminRefusal(
           'not-allowed',

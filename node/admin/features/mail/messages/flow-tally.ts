@@ -45,15 +45,9 @@ type Tally = z.infer<typeof tallySchema>;
 
 export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 
-export interface FlowTally {
-  totals(): Promise<FlowTotals>;
-  steps(query: FlowQuery): Promise<FlowStep[]>;
-  /** Records the current age of the oldest queued message, which the journals do not contain. */
-  noteQueueAge(atMs: number, ageMs: number): void;
-  close(): Promise<void>;
-}
+export type FlowTally = ReturnType<typeof openFlowTally>;
 
-export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTally {
+export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
   const path = join(layout.web, 'flow.json');
   const saved = readSaved(path, tallySchema);
   const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
@@ -106,9 +100,10 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   };
   const stop = poll(FOLLOW_MS, follow, logFailure);
   return {
-    totals: () => catchUp().then(() => tally),
-    steps: (query) => catchUp().then(() => stepsOf(tally, query)),
-    noteQueueAge(atMs, ageMs) {
+    totals: (): Promise<FlowTotals> => catchUp().then(() => tally),
+    steps: (query: FlowQuery) => catchUp().then(() => stepsOf(tally, query)),
+    /** Records the current age of the oldest queued message, which the journals do not contain. */
+    noteQueueAge(atMs: number, ageMs: number): void {
       const hour = hourOf(tally, atMs);
       if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
       hour.queueAgeMs = ageMs;
@@ -116,7 +111,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
       if (ageMs > 0) isChanged = true;
       else hasIdleHours = true;
     },
-    close() {
+    close(): Promise<void> {
       isChanged ||= hasIdleHours;
       return stop().then(catchUp).then(save).catch(logFailure);
     },

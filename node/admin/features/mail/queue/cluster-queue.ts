@@ -18,7 +18,12 @@ import { sumOf } from '#node/storage/queue/queue-command.ts';
 import { isHeldAction, type LocalQueue, type LocalQueueList, NOT_HELD, NOT_QUEUED } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
 import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
-import { type QueueRequest, type QueueResponse, queueResponseSchema } from './queue-protocol.ts';
+import {
+  type QueueRequest,
+  type QueueResponse,
+  queueRequestSchema,
+  queueResponseSchema,
+} from './queue-protocol.ts';
 import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-types.ts';
 import { mergeQueueLists } from './queued-messages.ts';
 
@@ -209,4 +214,40 @@ export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueSer
     act: (request, by) => guarded(request.act, [request.id], by, () => queue.act(request, by)),
     actOnMany: (request, by) => guarded(request.act, request.ids, by, () => queue.actOnMany(request, by)),
   };
+}
+
+const CANDIDATES_MAX = 50;
+
+/**
+ * Serves another gateway's request about local waiting messages (queue-protocol.ts). A refusal is returned as a
+ * response. Rejects with the code `malformed` for an invalid request.
+ */
+export async function serveQueueRequest(own: LocalQueue, request: unknown): Promise<QueueResponse> {
+  const query = queueRequestSchema.safeParse(request);
+  if (!query.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
+  try {
+    return await dispatch(own, query.data);
+  } catch (error) {
+    if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
+    throw error;
+  }
+}
+
+async function dispatch(own: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
+  switch (query.ask) {
+    case 'held':
+      return { held: filterHeldRows(own.held(), query.question) };
+    case 'queued':
+      return { queued: await own.queued(query.question) };
+    case 'domain-act':
+      return { done: true, messages: await own.obeyForDomain(query.request, query.by) };
+    case 'candidates':
+      return { candidates: own.candidates(query.where, query.typed).slice(0, CANDIDATES_MAX) };
+    case 'outline':
+      return { outline: await own.outline(query.holdId) };
+    case 'act': {
+      const request = { ...query.request, text: query.request.text ?? '' };
+      return { done: true, outcome: await own.act(request, query.by) };
+    }
+  }
 }

@@ -12,7 +12,7 @@ import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/a
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
-import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
+import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 import {
   type CommandOutcome,
@@ -59,20 +59,7 @@ export interface LocalQueueList {
 }
 
 /** `act` and `outline` take a full ID, or a prefix that matches exactly one local message. */
-export interface LocalQueue {
-  list(): Promise<QueuedRow[]>;
-  queued(query: QueuedQuery): Promise<QueuedList>;
-  explainRoute(address: string): RouteExplanation;
-  /** Called only on the gateway where the command was issued. */
-  recordForDomain(request: DomainActionRequest, by: Actor): Promise<void>;
-  /** Resolves to null if the command is on disk but `send` has not reported its result. */
-  obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null>;
-  held(): HeldRow[];
-  /** The messages that an ID prefix matches. A full ID matches only itself. */
-  candidates(where: 'queued' | 'held', input: string): LocalQueueList[];
-  outline(holdId: string): Promise<MailOutline>;
-  act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
-}
+export type LocalQueue = ReturnType<typeof localQueue>;
 
 interface QueuedPart extends LocalQueueList {
   readonly sender: string | null;
@@ -149,7 +136,7 @@ export function localQueue(
     readonly quarantine: QuarantineClient;
     readonly traces: LocalTraces;
   },
-): LocalQueue {
+) {
   const { layout, log } = deps;
   const spoolPorts = { ...deps, protect: deps.quarantine };
   const spool = spooledMessages(spoolPorts);
@@ -250,6 +237,7 @@ export function localQueue(
       throw new AdminRefusal(...NOT_DONE[outcome]);
   }
 
+  /** Resolves to null if the command is on disk but `send` has not reported its result. */
   async function obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
     const { act, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
@@ -260,6 +248,7 @@ export function localQueue(
     return result && sumOf([spooled, result]);
   }
 
+  /** Called only on the gateway where the command was issued. */
   async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
     await untilDescribed(layout);
@@ -328,7 +317,7 @@ export function localQueue(
   }
 
   return {
-    async list() {
+    async list(): Promise<QueuedRow[]> {
       const spooled = await spool.list();
       await untilDescribed(layout);
       const { described, undescribed } = listQueue(layout);
@@ -337,20 +326,21 @@ export function localQueue(
         ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
       ];
     },
-    async queued(query) {
+    async queued(query: QueuedQuery): Promise<QueuedList> {
       const spooled = await spool.list();
       await untilDescribed(layout);
       return queuedList(layout, query, spooled);
     },
-    explainRoute: (address) => explainRoute(deps.settings, address),
+    explainRoute: (address: string) => explainRoute(deps.settings, address),
     recordForDomain,
     obeyForDomain,
     held: () => [...heldRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
-    candidates(where, input) {
+    /** The messages that an ID prefix matches. A full ID matches only itself. */
+    candidates(where: 'queued' | 'held', input: string): LocalQueueList[] {
       const all: LocalQueueList[] = where === 'held' ? heldParts(input) : queued();
       return matchShortId(input, all).map(({ id, recipients }) => ({ id, recipients }));
     },
-    async outline(input) {
+    async outline(input: string): Promise<MailOutline> {
       const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_HELD);
       if (isInQueue)
         throw new AdminRefusal(
@@ -361,7 +351,7 @@ export function localQueue(
         throw error instanceof IpcError ? outlineRefusal(error) : error;
       });
     },
-    act: (request, by) =>
+    act: (request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined> =>
       isHeldAction(request.act) ? actOnHeld(request.act, request, by) : actOnQueued(request.act, request, by),
   };
 }

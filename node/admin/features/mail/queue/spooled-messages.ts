@@ -105,9 +105,9 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
 
   return {
     /** Returns immediately; envelopes that have not been read yet are empty. */
-known: (): SpooledMessage[] => entries(spoolIds(), () => ''),
+    known: (): SpooledMessage[] => entries(spoolIds(), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
-async list(): Promise<SpooledMessage[]> {
+    async list(): Promise<SpooledMessage[]> {
       const state = spoolIds().length > 0 ? await orNull(protect.waits()) : { isPaused: false, waits: [] };
       const waits = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
@@ -130,7 +130,7 @@ async list(): Promise<SpooledMessage[]> {
       );
     },
     /** Adds the envelope, if it can be read. */
-async described(mail: SpooledMessage): Promise<SpooledMessage> {
+    async described(mail: SpooledMessage): Promise<SpooledMessage> {
       if (mail.held) return mail;
       cache.delete(mail.spoolId);
       await read([mail.spoolId], true);

@@ -6,10 +6,16 @@
  */
 import { join } from 'node:path';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
+import { collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { type AlertMessage, alertMessage, testMessage } from './alert-messages.ts';
 import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
 import {
@@ -39,16 +45,9 @@ export interface ChannelHealth {
   readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
 }
 
-export interface AlertMonitor {
-  update(alerts: readonly Alert[]): Promise<void>;
-  /** Returns the error, or null if the test was sent. */
-  test(channel: AlarmChannel): Promise<string | null>;
-  health(channel: AlarmChannel): ChannelHealth;
-  /** Oldest first. */
-  history(): readonly AlertRecord[];
-}
+export type AlertMonitor = ReturnType<typeof createAlertMonitor>;
 
-export function createAlertMonitor(deps: MonitorDeps): AlertMonitor {
+export function createAlertMonitor(deps: MonitorDeps) {
   const { settings, models, log, nowMs } = deps;
   const file = historyFile(deps);
   const state = createAlertState(file.read());
@@ -78,7 +77,7 @@ export function createAlertMonitor(deps: MonitorDeps): AlertMonitor {
   }
 
   return {
-    async update(alerts) {
+    async update(alerts: readonly Alert[]): Promise<void> {
       for (const { alarm, endedAtMs } of observe(state, alerts, nowMs(), settings.alarms)) {
         const facts = { alarm: alarm.code, severity: alarm.severity };
         if (endedAtMs === null) log.warn(facts, 'alert raised');
@@ -97,9 +96,11 @@ export function createAlertMonitor(deps: MonitorDeps): AlertMonitor {
       file.write(state.records);
       await senders.prepare(channels);
     },
-    test: (channel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
+    /** Returns the error, or null if the test was sent. */
+    test: (channel: AlarmChannel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
     health,
-    history: () => state.records,
+    /** Oldest first. */
+    history: (): readonly AlertRecord[] => state.records,
   };
 }
 
@@ -154,4 +155,29 @@ function historyFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
       }
     },
   };
+}
+
+const POLL_MS_MAX = 20_000; // The maximum delay of an urgent alert. Each poll lists the queue and the quarantine.
+const POLL_MS_MIN = 250;
+
+/** Polls the gateway's status to feed the alert monitor and the queue chart, whether or not the admin UI is open. */
+export function alertsJob(
+  { settings }: ProcessContext,
+  monitor: AlertMonitor,
+  service: StatusService,
+  flow: Pick<FlowTally, 'noteQueueAge'>,
+): Job {
+  const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
+  async function status(nowMs: number) {
+    const now = await service.status({ quietly: true });
+    flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
+    return allAlerts(now, nowMs);
+  }
+  async function run(signal: AbortSignal): Promise<void> {
+    // The status is queried as an alert source, so that a failure to get it raises an alert too.
+    const alerts = await collectAlerts({ status }, Date.now());
+    if (!signal.aborted) await monitor.update(alerts);
+  }
+  // Not at start, while the other processes are still starting. Detached, because a run may wait for a process that has stopped.
+  return { name: 'check alerts', intervalMs, run, detached: true };
 }

@@ -50,7 +50,7 @@ export function createAlertSenders(deps: SenderDeps) {
   }
   return {
     /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
-async prepare(channels: readonly AlarmChannel[]): Promise<void> {
+    async prepare(channels: readonly AlarmChannel[]): Promise<void> {
       const tokens = channels.flatMap(({ sealed }) => sealed ?? []);
       for (const token of opened.keys()) if (!tokens.includes(token)) opened.delete(token);
       await Promise.allSettled(tokens.map(webhookOf));

@@ -10,10 +10,12 @@ import {
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
 import { openWebhook, type Webhook } from './alert-senders.ts';
 import type { AlertRecord } from './alert-state.ts';
@@ -63,13 +65,8 @@ export function alertsService(deps: AlertsDeps) {
       const { name, kind, least } = request;
       const destination = await destinationOf(deps, request).catch(throwRefusal);
       const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
-      await perform(
-        deps,
-        alarmChannelsDecider,
-        ALARM_CHANNELS_STREAM,
-        { type: 'SetAlarmChannel', channel },
-        by,
-      );
+      const command = { type: 'SetAlarmChannel', channel } as const;
+      await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
     async removeChannel(request: { name: string }, by: Actor) {
       const command = { type: 'RemoveAlarmChannel', name: requireChannel(request.name).name } as const;
@@ -149,4 +146,17 @@ async function sealedWebhook(
   const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;
   if (known && JSON.stringify(before) === text) return known;
   return { target: url.origin, sealed: await sealPassword(deps.keys, text) };
+}
+
+/** Alerts about monitoring itself: a channel or the syslog server cannot be reached. */
+export function channelAlerts({ models, layout, alertMonitor }: AlertsDeps): AlertSource {
+  return () => {
+    const alerts = models.alarmChannels.all().flatMap((channel): Alert[] => {
+      const { name } = channel;
+      const problem = alertMonitor.health(channel).failure?.problem;
+      return problem === undefined ? [] : [createAlert('amber', 'alarm-channel-failing', { name, problem })];
+    });
+    const problem = syslogProblem(layout);
+    return problem === null ? alerts : [...alerts, createAlert('amber', 'syslog-away', { problem })];
+  };
 }

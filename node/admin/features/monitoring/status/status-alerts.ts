@@ -5,7 +5,7 @@ import type { ClusterCondition } from '#node/admin/features/system/cluster/clust
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { needOf } from '#node/host/supervisor/process-table.ts';
 import type { GatewayStatus } from './status-types.ts';
-import { webmailAlerts } from './webmail-alerts.ts';
+import { webmailAlerts } from './webmail-health.ts';
 
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.

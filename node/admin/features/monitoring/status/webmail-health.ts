@@ -1,4 +1,7 @@
-/** Webmail's part of the status: the state of its servers and the messages waiting for them. */
+/** Webmail's part of the status: the state of its servers, the messages waiting for them, and their alerts. */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
@@ -20,4 +23,40 @@ export function webmailHealth(
   if (servers.length === 0 && refusedPosts === 0) return null;
   const mails = deferred.filter(({ unreachable }) => unreachable?.startsWith('webmail/')).length;
   return { servers, mails, refusedPosts };
+}
+
+const MEGABYTE = 1024 * 1024;
+const GRACE_MS = 3 * MINUTE_MS; // Longer than a reboot.
+const EXPIRY_WARNING_MS = 14 * 24 * 60 * MINUTE_MS; // An automatic renewal has happened by then.
+const FREE_BYTES_WARN = 1024 * MEGABYTE;
+
+/** Derives alerts from the health of the webmail servers. Pure. */
+export function webmailAlerts({ servers, mails, refusedPosts }: WebmailHealth, nowMs: number): Alert[] {
+  const minutesSince = (atMs: number): number => Math.floor((nowMs - atMs) / MINUTE_MS);
+  // One working server is enough to deliver and read messages.
+  const severity = servers.some(({ problem }) => problem === null) ? 'amber' : 'red';
+  const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): Alert[] => {
+    if (problem?.kind === 'another' || problem?.kind === 'unknown')
+      return [createAlert(severity, 'webmail-strange', { name })];
+    if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];
+    if (problem && problem.kind !== 'full') {
+      if (nowMs - problem.sinceMs < GRACE_MS) return [];
+      return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
+    }
+    const found: Alert[] = [];
+    if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
+      const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
+      found.push(createAlert(severity, 'webmail-full', { name, megabytes }));
+    }
+    const expiresAtMs = counts?.pageEndsAtMs ?? Number.POSITIVE_INFINITY;
+    if (expiresAtMs - nowMs < EXPIRY_WARNING_MS) {
+      const day = new Date(expiresAtMs).toISOString().slice(0, 10);
+      found.push(createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }));
+    }
+    if (behindSinceMs !== null && nowMs - behindSinceMs >= GRACE_MS)
+      found.push(createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }));
+    return found;
+  });
+  if (refusedPosts > 0) alerts.push(createAlert('amber', 'webmail-answers', { count: refusedPosts }));
+  return alerts;
 }

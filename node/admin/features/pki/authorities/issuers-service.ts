@@ -152,9 +152,8 @@ export function issuersService(deps: Deps) {
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
       const ports = { ...deps, seen: () => awaitReadModels(deps) };
-      const result = await requestFromIssuer(ports, caSettingsOf(deps.settings), issuer, person, by).catch(
-        throwRefusal,
-      );
+      const ca = caSettingsOf(deps.settings);
+      const result = await requestFromIssuer(ports, ca, issuer, person, by).catch(throwRefusal);
       await awaitReadModels(deps);
       if (result.kind !== 'not-possible') return result;
       throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);

@@ -12,7 +12,7 @@ import type { CertificateRow } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface RowDeps {
-  readonly judge: CertificateValidator;
+  readonly validator: CertificateValidator;
   readonly nowMs: number;
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
   /** Whether a directory lists it for an internal user's mail client. */
@@ -32,7 +32,7 @@ export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kin
 
 export async function certificateRow(
   known: KnownCertificate,
-  { judge: validator, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
+  { validator, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = known;
   const isAuthority = facts.usages.includes('ca');

@@ -45,18 +45,17 @@ import type {
 } from './certificates-types.ts';
 import { createKeys, renewOwnKey } from './create-keys.ts';
 import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
-import { recoverKeys } from './key-recovery.ts';
+import { recoverableKeys, recoverKeys } from './key-recovery.ts';
 import { findCertificate, fingerprintIn, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
 import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
 import { exportPrivateKey, staysInHsm } from './private-export.ts';
-import { recoverableKeys } from './recoverable-keys.ts';
 import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate, trustPartnerKey } from './trust-certificate.ts';
 
 const LIST_TIMEOUT_MS = 400; // The operator is typing: slower results arrive with the next request.
 
 export interface CertificatesDeps extends ServiceDeps {
-  readonly judge: CertificateValidator;
+  readonly validator: CertificateValidator;
   readonly authority: CertificateAuthority;
 }
 
@@ -75,7 +74,7 @@ export function certificatesService(deps: CertificatesDeps) {
         models.clientCertificates.of(item, models.directory).includes(facts.sha256),
       );
     return {
-      judge: deps.judge,
+      validator: deps.validator,
       nowMs,
       isTrustedAuthority: isTrusted,
       isListed,

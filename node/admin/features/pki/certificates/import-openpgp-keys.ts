@@ -7,7 +7,7 @@ import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { ownKeyNote } from './import-notes.ts';
-import { type Destination, newDestination, notOurs, recordOwnKey } from './import-own-key.ts';
+import { type Destination, newDestination, notInMailDomains, recordOwnKey } from './import-own-key.ts';
 import { refusedKey } from './import-smime-keys.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
@@ -42,9 +42,9 @@ export async function importOwnOpenPgp(
       "It contains no email address. Add a user ID with its owner's address and import it again.",
     );
   }
-  const ours = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const others = key.addresses.filter((address) => !ours.includes(address));
-  if (ours.length === 0) return refused(notOurs(others));
+  const internal = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
+  const others = key.addresses.filter((address) => !internal.includes(address));
+  if (internal.length === 0) return refused(notInMailDomains(others));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
   const usage = usageOf(abilities);
   if (usage === null)
@@ -61,7 +61,7 @@ export async function importOwnOpenPgp(
   const users: string[] = [];
   const notes: string[] = [];
   let isNew = false;
-  for (const address of ours) {
+  for (const address of internal) {
     const recorded = await recordOwnKey(deps, source, address, by);
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
     else users.push(address);

@@ -119,7 +119,7 @@ function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts
 /** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */
 async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
   const domain = deps.models.people.domainOf(address);
-  if (!domain) return notOurs([address]);
+  if (!domain) return notInMailDomains([address]);
   const key = addressKey(address);
   const { language } = domain.settings;
   const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
@@ -128,7 +128,7 @@ async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Prom
   return done.kind === 'refused' ? refusal(done.refusal).message : null;
 }
 
-export const notOurs = (addresses: readonly string[]): string =>
+export const notInMailDomains = (addresses: readonly string[]): string =>
   addresses.length === 1
     ? `${addresses[0]} is not in any of your mail domains, so its private key cannot be used here.`
     : `${addresses.join(', ')} are not in any of your mail domains, so their private key cannot be used here.`;

@@ -8,7 +8,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { formatDate } from './import-notes.ts';
-import { newDestination, notOurs, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
+import { newDestination, notInMailDomains, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
 export interface SmimeKey {
@@ -94,23 +94,23 @@ export async function importSmimeKey(
   const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
   if (addresses.length === 0)
     return rejected(name, 'No certificate with an email address matches the private key.');
-  const ours = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const others = addresses.filter((address) => !ours.includes(address));
-  if (ours.length === 0) return rejected(addresses.join(', '), notOurs(others));
+  const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
+  const others = addresses.filter((address) => !internal.includes(address));
+  if (internal.length === 0) return rejected(addresses.join(', '), notInMailDomains(others));
   const usages = new Set(facts.flatMap((f) => f.usages));
   const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
   const people: string[] = [];
   const notes: string[] = [];
   let keyId: string | null = null;
   let isNew = false;
-  for (const address of ours) {
+  for (const address of internal) {
     const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, by);
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
     else people.push(address);
     keyId ??= recorded.keyId;
     isNew ||= recorded.isNew;
   }
-  if (people.length === 0) return rejected(ours.join(', '), notes.join(' '));
+  if (people.length === 0) return rejected(internal.join(', '), notes.join(' '));
   const expiresAtMs = Math.max(...facts.map((f) => f.notAfter));
   if (expiresAtMs < by.atMs)
     notes.push(

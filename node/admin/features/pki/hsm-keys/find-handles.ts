@@ -42,17 +42,11 @@ interface HsmKey {
   readonly resident: Residence;
 }
 
-export interface HandleSearch {
-  /**
-   * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
-   * errors from the event log and `keys`.
-   */
-  check(which: 'due' | 'own' | 'all'): Promise<FoundHandles>;
-}
+export type HandleSearch = ReturnType<typeof handleSearch>;
 
 type Outcome = 'kept' | keyof FoundHandles;
 
-export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => number): HandleSearch {
+export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
   const missed = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
   let newestTriedMs = Number.NEGATIVE_INFINITY;
   let allTriedMs = nowMs();
@@ -97,7 +91,11 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
   }
 
   return {
-    async check(which) {
+    /**
+     * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
+     * errors from the event log and `keys`.
+     */
+    async check(which: 'due' | 'own' | 'all'): Promise<FoundHandles> {
       const { node } = await ledger.identity();
       const all: HsmKey[] = [];
       for (const { facts } of models.ownKeys.all())

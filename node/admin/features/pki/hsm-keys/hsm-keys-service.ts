@@ -1,13 +1,14 @@
 /** Private keys in HSMs, from the read models and the storage choice in the event log. */
 import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
+import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import {
   KEY_RESIDENCE_STREAM,
   type KeyResidence,
   keyResidenceDecider,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
+import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
 import {
   awaitReadModels,
   perform,
@@ -20,10 +21,31 @@ import { profileFor } from '#node/pki/ca/effective-profile.ts';
 import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import { handleSearch, type FoundHandles } from './find-handles.ts';
-import type { ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
+import { type FoundHandles, handleSearch } from './find-handles.ts';
+
+export interface ResidentKeyRow {
+  readonly keyId: string;
+  /** An email address or a CA's ID. */
+  readonly owner: string;
+  readonly usage: KeyUsage;
+  readonly status: 'active' | 'retired' | 'revoked';
+  /** Names of the gateways whose HSM has the key. Empty if they were removed or now use other tokens. */
+  readonly gateways: readonly string[];
+  /** Number of distinct tokens that hold the key. With only one, losing that token loses the key. */
+  readonly tokens: number;
+}
+
+export interface ResidentKeys {
+  /** Which kinds of new keys are generated in an HSM. */
+  readonly residence: KeyResidence;
+  /** Whether this gateway has an HSM configured. */
+  readonly hasHsm: boolean;
+  readonly keys: readonly ResidentKeyRow[];
+  /** Usage statistics, with gateways by name. Null while the `keys` process does not respond. */
+  readonly use: ResidentUse | null;
+}
 
 /** The HSM operation that each key type needs. A key that the token can generate but not use would stop mail. */
 type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;

@@ -12,7 +12,7 @@ import {
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
+import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';

@@ -146,8 +146,7 @@ export function decisionsService(deps: DecisionsDeps) {
         for (const { recipient } of traced) gateways.set(recipient, gateway);
         decisions.push({ record, traced });
       }
-      const replayed =
-        decisions.length === 0 ? [] : await deps.reader.run('replay', { books: ruleSets, decisions });
+      const replayed = decisions.length === 0 ? [] : await deps.reader.run('replay', { ruleSets, decisions });
       return {
         spoolId,
         recipients: replayed.map((item) => ({ ...item, gateway: gateways.get(item.recipient) ?? '' })),

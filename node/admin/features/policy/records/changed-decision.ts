@@ -84,8 +84,8 @@ function effectOf(
 function isInside(address: string, mail: MailFacts, recipient: RecipientFacts, others: Others): boolean {
   const known = [recipient, ...others].find((item) => item.address === address);
   if (known) return known.isOurs;
-  const ours = [mail.author, recipient.isOurs ? recipient.address : null];
-  return ours.some((item) => item !== null && domainIn(item) === domainIn(address));
+  const internal = [mail.author, recipient.isOurs ? recipient.address : null];
+  return internal.some((item) => item !== null && domainIn(item) === domainIn(address));
 }
 
 const domainIn = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

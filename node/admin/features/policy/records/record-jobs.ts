@@ -7,8 +7,8 @@ import { decisionKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
 import {
-  type BooksByPosition,
   type ReplayedDecision,
+  type RuleSetsByPosition,
   replayDecision,
   type TracedDecision,
 } from './replay-decision.ts';
@@ -27,7 +27,7 @@ export interface RecordJobs {
 }
 
 export interface ReplayRequest {
-  readonly books: BooksByPosition;
+  readonly ruleSets: RuleSetsByPosition;
   /** Records, each with the recipients that it applies to. */
   readonly decisions: readonly {
     readonly record: string;
@@ -42,7 +42,7 @@ export type RecordJob = {
 export async function runRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
   if (job.do === 'replay') {
     return job.params.decisions.flatMap(({ record, traced }) =>
-      replayDecision(parseDecision(record), job.params.books, traced),
+      replayDecision(parseDecision(record), job.params.ruleSets, traced),
     );
   }
   const keys = decisionKeysClient(layout);

@@ -1,21 +1,20 @@
 /** Reads decision records in a separate thread per request, so that the admin server stays responsive. */
 
+import { setTimeout as wait } from 'node:timers/promises';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
+import type { TriedMails } from './try-draft.ts';
 
 const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
 const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
-export interface RecordReader {
-  /** Rejects with `AdminRefusal` if the records cannot be read now. */
-  run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]): Promise<RecordJobs[Name][1]>;
-  stop(): Promise<void>;
-}
+export type RecordReader = ReturnType<typeof recordReader>;
 
-export function recordReader({ decisions, keysDecisionsSocket }: Layout): RecordReader {
+export function recordReader({ decisions, keysDecisionsSocket }: Layout) {
   const pool = workerPool<RecordJob, unknown>({
     entry: new URL('./records-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
@@ -27,11 +26,44 @@ export function recordReader({ decisions, keysDecisionsSocket }: Layout): Record
   });
   const oneAtATime = concurrencyLimit(1); // Each may need a lot of memory.
   return {
-    async run(name, params) {
+    /** Rejects with `AdminRefusal` if the records cannot be read now. */
+    async run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]) {
       const result = await oneAtATime(() => pool.run({ do: name, params } as RecordJob, 'alone'));
-      if (result.kind === 'done') return result.report as never;
+      if (result.kind === 'done') return result.report as RecordJobs[Name][1];
       throw new AdminRefusal('unavailable', `The decision records cannot be read: ${result.reason}`);
     },
     stop: () => pool.stop(),
+  };
+}
+
+const DRAFT_WAIT_MS = 2000; // For a draft just saved on another gateway.
+const POLL_MS = 50;
+
+export type LocalRecords = ReturnType<typeof localRecords>;
+
+/** The decision records stored on this gateway, for local operators and other gateways of the cluster. */
+export function localRecords(
+  reader: RecordReader,
+  { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
+) {
+  return {
+    of: async ({ spoolId, aroundMs }: RecordJobs['find'][0]): Promise<string[]> => [
+      ...(await reader.run('find', { spoolId, aroundMs })),
+    ],
+    /** Resolves to undefined if this version of the draft has not arrived. */
+    async tryDraft(trial: {
+      version: number;
+      mailsMax: number;
+      sinceMs: number;
+    }): Promise<TriedMails | undefined> {
+      const { version, mailsMax, sinceMs } = trial;
+      const untilMs = performance.now() + DRAFT_WAIT_MS;
+      while (policy.version < version && performance.now() < untilMs) await wait(POLL_MS);
+      const { published, draft } = policy;
+      if (policy.version !== version || !published || !draft) return undefined;
+      const others = organisations.names().filter((name) => policy.of(name).published !== null);
+      const ruleSets = { published: published.book, draft: draft.book, others };
+      return reader.run('try', { ...ruleSets, mailsMax, sinceMs });
+    },
   };
 }

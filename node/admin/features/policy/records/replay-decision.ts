@@ -49,41 +49,41 @@ export interface ReplayedDecision extends PlanResult {
 }
 
 /** Rule sets by the event log position of their publication. */
-export type BooksByPosition = ReadonlyMap<string, RuleSet>;
+export type RuleSetsByPosition = ReadonlyMap<string, RuleSet>;
 
 /** Replays the decisions for the recipients in `traced`, omitting those that are not in the record. */
 export function replayDecision(
   record: DecisionRecord,
-  ruleSets: BooksByPosition,
+  ruleSets: RuleSetsByPosition,
   traced: readonly TracedDecision[],
 ): ReplayedDecision[] {
   const { view, plans, atMs, position, ruleBooks } = record;
-  const compiled = new Map([...ruleSets].map(([at, book]) => [at, compileRuleSet(book)]));
+  const compiled = new Map([...ruleSets].map(([at, ruleSet]) => [at, compileRuleSet(ruleSet)]));
   return traced.flatMap((trace) => {
     const index = view.recipients.findIndex(({ address }) => address === trace.recipient);
     const recipient = view.recipients[index];
     const original = plans[index];
     const ruleBook = ruleBooks[index];
-    const book = compiled.get(ruleBook?.position ?? '');
+    const ruleSet = compiled.get(ruleBook?.position ?? '');
     const isOther = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
-    if (!recipient || !original || !ruleBook || !book || isOther) return [];
-    const [now] = decide(() => book, viewOfOne(view, recipient));
+    if (!recipient || !original || !ruleBook || !ruleSet || isOther) return [];
+    const [now] = decide(() => ruleSet, viewOfOne(view, recipient));
     const { rule, reasons } = now!;
     return {
       ...{ recipient: trace.recipient, atMs, position, ruleBook, rule },
       ...describeReasons(reasons),
       ...describePlan(now!),
       differences: differencesOf(original, now!, trace),
-      asked: evaluatedRules(book.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
+      asked: evaluatedRules(ruleSet.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
     };
   });
 }
 
-function evaluatedRules(book: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
+function evaluatedRules(ruleSet: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
   // No rules are evaluated for either of these.
   if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
-  return explainRules(book, mail, recipient, past);
+  return explainRules(ruleSet, mail, recipient, past);
 }
 
 /** The plan without its explanatory texts, whose wording may change between versions. */

@@ -64,9 +64,9 @@ interface PreparedRuleSet {
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
-const prepare = (book: RuleSet): PreparedRuleSet => ({
-  compiled: compileRuleSet(book),
-  commands: effectiveCommands(book.commands),
+const prepare = (ruleSet: RuleSet): PreparedRuleSet => ({
+  compiled: compileRuleSet(ruleSet),
+  commands: effectiveCommands(ruleSet.commands),
 });
 
 export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial) {
@@ -119,7 +119,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
 
   return {
     /** Processes one record. Returns false once it has seen enough. */
-take(line: string): boolean {
+    take(line: string): boolean {
       const record = parseDecision(line);
       if (record.atMs < sinceMs) return false;
       const known = mails.get(record.spoolId);

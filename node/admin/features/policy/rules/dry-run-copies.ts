@@ -19,14 +19,14 @@ import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 
-export interface TriedDeps {
+export interface CopyDeps {
   readonly mail: ClassifiedMail;
   readonly facts: FactsResponse;
-  readonly book: RuleSet;
+  readonly ruleSet: RuleSet;
   readonly callMain: CallMain;
 }
 
-export async function dryRunCopies(plan: RecipientPlan, deps: TriedDeps): Promise<TriedCopy[]> {
+export async function dryRunCopies(plan: RecipientPlan, deps: CopyDeps): Promise<TriedCopy[]> {
   return Promise.all(
     plan.copies.map(async (copy) => ({
       deliverTo: copy.deliverTo,
@@ -60,7 +60,7 @@ function recipientKey(address: string, { protection }: Copy, facts: FactsRespons
 }
 
 /** Also null for a key that would have to be created. */
-async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): Promise<TriedKey | null> {
+async function signerKey({ protection }: Copy, { mail, callMain }: CopyDeps): Promise<TriedKey | null> {
   const { sign: method, signAs } = protection;
   const { author: address } = mail.facts;
   if (method === null || address === null) return null;
@@ -73,7 +73,7 @@ async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): P
 async function outerHeader(
   copy: Copy,
   { recipient }: RecipientPlan,
-  { mail, book, callMain }: TriedDeps,
+  { mail, ruleSet, callMain }: CopyDeps,
 ): Promise<TriedCopy['header']> {
   const { sign, encrypt, headers } = copy.protection;
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
@@ -92,7 +92,7 @@ async function outerHeader(
     plannedFor: [recipient],
   };
   const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
-  const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
+  const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
   const stamped = await rewriteVersion(group, planned, settings, { callMain, keys: { mac: noStatus } });
   const method = encrypt ?? sign;

@@ -10,21 +10,22 @@ import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts
 import { addressesIn } from '#domain/mail/author-claim.ts';
 import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
-import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { composeMessage } from './compose-message.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
-import { type CandidateRuleSet, dryRunRuleSets } from './dry-run-rule-sets.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 
@@ -89,7 +90,7 @@ export type DryRunResult =
       }[];
     };
 
-/** `ask` must not create or record anything. */
+/** `callMain` must not create or record anything. */
 export async function dryRunMessage(
   { mail, tried, hostname, atMs }: Trial,
   callMain: CallMain,
@@ -111,7 +112,7 @@ export async function dryRunMessage(
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const recipients = planMail(classified.mail, ruleSetFor).map(async (plan) => {
-    const { book } = ruleSetFor(plan.recipient);
+    const { book: ruleSet } = ruleSetFor(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
     const direction = directionOf(facts.zone, recipient.isOurs);
@@ -127,8 +128,8 @@ export async function dryRunMessage(
       reasons:
         direction === 'relay'
           ? []
-          : explainRules(book, effectiveFacts(facts, plan), recipient).map(ruleResult),
-      copies: await dryRunCopies(plan, { ...deps, book }),
+          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient).map(ruleResult),
+      copies: await dryRunCopies(plan, { ...deps, ruleSet }),
       ...describePlan(plan),
     };
     const signs = wantsKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
@@ -206,5 +207,31 @@ function asSpooled(
   return {
     header: { v: 1, spoolId, envelope, session, sizeBytes: whole.sizeBytes, messageIdMade },
     octets: whole,
+  };
+}
+
+export interface CandidateRuleSet {
+  /** The organisation that owns it; null for the shared rule set. */
+  readonly owner: string | null;
+  readonly book: RuleSet;
+}
+
+/** The rule sets of a dry run: the published ones, with the candidate substituted for its owner's. */
+function dryRunRuleSets(
+  { owner, book: ruleSet }: CandidateRuleSet,
+  callMain: CallMain,
+): RequestFacts<{ readonly book: CompiledRuleSet }> {
+  const tried = { book: compileRuleSet(ruleSet) };
+  return async (query) => {
+    const facts = await callMain('facts', { ...query, ruleBooks: [] });
+    const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
+      const published = facts.newRuleBooks.find((sent) => sent.position === position);
+      if (!published) throw new Error('facts without their rule set');
+      const isCandidate = owner === null ? published.owner === null : organisation === owner;
+      return isCandidate ? tried : { book: compileRuleSet(published.book) };
+    };
+    const all = new Map(facts.recipients.map((r) => [r.address, policyFor(r.ruleBook)]));
+    const policy = policyFor(facts.ruleBook);
+    return { facts, policy, policyOf: (recipient) => all.get(recipient) ?? policy };
   };
 }

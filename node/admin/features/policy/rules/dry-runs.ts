@@ -1,29 +1,22 @@
 /** Runs each dry run in its own short-lived thread, so that a message that crashes the parser cannot affect the admin server. */
 
+import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
-import type { DryRunResult, Trial } from './dry-run-message.ts';
-import type { CandidateRuleSet } from './dry-run-rule-sets.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CandidateRuleSet, DryRunResult, Trial } from './dry-run-message.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
 
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
 const TIMEOUT_MS = 20_000; // Longer than any message takes; an operator is waiting.
 
-export interface DryRuns {
-  /** Rejects with `AdminRefusal` if the message cannot be tested. */
-  run(
-    mail: DryRunMail | DryRunFile,
-    candidate: CandidateRuleSet,
-  ): Promise<Exclude<DryRunResult, { kind: 'refused' }>>;
-  stop(): Promise<void>;
-}
+export type DryRuns = ReturnType<typeof dryRuns>;
 
 /** `onLookup` supplies facts, and must not create or record anything. */
-export function dryRuns(
-  onLookup: PoolOptions<Trial>['answer'],
-  hostname: string,
-  nowMs: () => number,
-): DryRuns {
+export function dryRuns(onLookup: PoolOptions<Trial>['answer'], hostname: string, nowMs: () => number) {
   const pool = workerPool<Trial, DryRunResult>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
@@ -34,7 +27,8 @@ export function dryRuns(
     answer: onLookup,
   });
   return {
-    async run(mail, candidate) {
+    /** Rejects with `AdminRefusal` if the message cannot be tested. */
+    async run(mail: DryRunMail | DryRunFile, candidate: CandidateRuleSet) {
       const result = await pool.run({ mail, tried: candidate, hostname, atMs: nowMs() }, 'alone');
       if (result.kind === 'later') throw new AdminRefusal('unavailable', result.reason);
       if (result.kind === 'crashed')
@@ -46,5 +40,46 @@ export function dryRuns(
       return result.report;
     },
     stop: () => pool.stop(),
+  };
+}
+
+type HandlerDeps = Parameters<typeof createRequestHandler>[0];
+
+/** Serves the lookups of a dry run. Keys are looked up exactly as in the pipeline, but never created. */
+export function dryRunLookups(
+  { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<HandlerDeps, 'nowMs'>,
+  validator: HandlerDeps['judge'],
+  people: HandlerDeps['directory'],
+) {
+  const unsupported = (what: string) => async (): Promise<never> => {
+    throw new Error(`the dry run ${what}`);
+  };
+  return createRequestHandler({
+    models,
+    judge: validator,
+    directory: people,
+    learn: () => {},
+    keepOpenPgpKey: () => {},
+    areKept: async () => false,
+    provision: async () => {},
+    pdfPassword: unsupported('makes no PDF'),
+    takeBack: async () => true, // A dry run recalls nothing.
+    mailbox: unsupported('fills no mailbox'),
+    search: offlineKeySearch(models),
+    keepFound: async () => {},
+    timeStamp: unsupported('signs nothing'),
+    challenges: { isExpected: async () => false, respond: async () => null },
+    organisationOfListener: listenersOf(settings),
+    nowMs,
+  });
+}
+
+/** A key search that names the sources it would query, without querying them. */
+export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): HandlerPorts['search'] {
+  return {
+    sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),
+    ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),
+    used: () => {},
+    summaryFor: () => '',
   };
 }

@@ -36,7 +36,7 @@ const FILE_BYTES_MAX = 10 * 1024 * 1024; // Fits in a request as base64.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 
 const address = line(320);
-const book = z.enum(['published', 'draft']);
+const ruleSet = z.enum(['published', 'draft']);
 
 /** How the test message arrives. */
 const arrival = z.strictObject({
@@ -66,22 +66,22 @@ const dryRunFile = arrival.extend({
   base64: z.base64().max(FILE_BASE64_MAX, 'the file is larger than 10 MB'),
 });
 
-interface ReadableBook {
+interface RuleSetAnalysis {
   readonly source: string;
   /** Rules that can never match as written. */
   readonly problems: readonly RuleSetProblem[];
   readonly gaps: readonly CoverageGap[];
 }
 /** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
-const analysed = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
+const analysed = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: RuleSetAnalysis }>();
 
-function readable(book: RuleSet, names: DirectoryNames): ReadableBook {
-  const known = analysed.get(book);
+function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
+  const known = analysed.get(ruleSet);
   if (known?.names === names) return known.made;
-  const read = parseRuleSet(book, names);
+  const read = parseRuleSet(ruleSet, names);
   const problems = 'problems' in read ? read.problems : read.doubts;
-  const made = { source: ruleSourceOf(book), problems, gaps: coverageGaps(book) };
-  analysed.set(book, { names, made });
+  const made = { source: ruleSourceOf(ruleSet), problems, gaps: coverageGaps(ruleSet) };
+  analysed.set(ruleSet, { names, made });
   return made;
 }
 
@@ -113,8 +113,8 @@ export const policyRouter = router({
       const names = await ctx.services.directory.names();
       return {
         ...state,
-        published: state.published && { ...state.published, ...readable(state.published.book, names) },
-        draft: state.draft && { ...state.draft, ...readable(state.draft.book, names) },
+        published: state.published && { ...state.published, ...analyse(state.published.book, names) },
+        draft: state.draft && { ...state.draft, ...analyse(state.draft.book, names) },
       };
     }),
 
@@ -165,8 +165,8 @@ export const policyRouter = router({
   before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ organisation }))
     .query(async ({ ctx, input }) => {
-      const book = await ctx.services.policy.before(input);
-      return book && { book, ...readable(book, await ctx.services.directory.names()) };
+      const ruleSet = await ctx.services.policy.before(input);
+      return ruleSet && { book: ruleSet, ...analyse(ruleSet, await ctx.services.directory.names()) };
     }),
 
   undo: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
@@ -174,12 +174,12 @@ export const policyRouter = router({
     .mutation(forwardTo((services) => services.policy.undo)),
 
   explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
-    .input(z.strictObject({ organisation, mail: dryRunMail, book }))
+    .input(z.strictObject({ organisation, mail: dryRunMail, book: ruleSet }))
     .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
   /** Like `explain`, for a message file. */
   explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
-    .input(z.strictObject({ organisation, file: dryRunFile, book }))
+    .input(z.strictObject({ organisation, file: dryRunFile, book: ruleSet }))
     .mutation(({ ctx, input: { file, ...chosen } }) => {
       const { base64, ...connection } = file;
       return ctx.services.policy.explain({

@@ -14,16 +14,15 @@ import {
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
-import type { DryRunDecision, DryRunFile, DryRunMail, RuleBookState, Whose } from './policy-types.ts';
+import type { DryRunDecision, DryRunFile, DryRunMail, RuleSetOwner, RuleSetState } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 
-interface ExplainRequest extends Whose {
+interface ExplainRequest extends RuleSetOwner {
   /** Rejects the request if another organisation's rules would apply. */
   readonly isScoped?: boolean;
   readonly mail: DryRunMail | DryRunFile;
@@ -48,7 +47,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     return ruleSetStream(owner);
   };
   const publishWithApproval = async (
-    { organisation, version }: Whose & { version: number },
+    { organisation, version }: RuleSetOwner & { version: number },
     command: RuleSetCommand,
     by: Actor,
   ): Promise<void> => {
@@ -68,7 +67,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     }
   };
   return {
-    async state({ organisation }: Whose = {}): Promise<RuleBookState> {
+    async state({ organisation }: RuleSetOwner = {}): Promise<RuleSetState> {
       const owner = resolveOwner(organisation);
       const { published: own, draft, version, before } = policy.of(owner);
       const published = own ?? policy.published;
@@ -80,25 +79,30 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
         canUndo: before !== null,
       };
     },
-    async saveDraft({ organisation, book, version }: Whose & { book: RuleSet; version: number }, by: Actor) {
+    async saveDraft(
+      { organisation, book, version }: RuleSetOwner & { book: RuleSet; version: number },
+      by: Actor,
+    ) {
       const stream = streamAtVersion(organisation, version);
       await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleBookDraft', book }, by);
     },
-    async discardDraft({ organisation, version }: Whose & { version: number }, by: Actor) {
+    async discardDraft({ organisation, version }: RuleSetOwner & { version: number }, by: Actor) {
       const stream = streamAtVersion(organisation, version);
       await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft' }, by);
     },
-    publish: (request: Whose & { version: number }, by: Actor) =>
+    publish: (request: RuleSetOwner & { version: number }, by: Actor) =>
       publishWithApproval(request, { type: 'PublishRuleBookDraft', at: by.atMs }, by),
     /** A null `fromMs` cancels the schedule. */
-    schedule: ({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) =>
-      publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by),
+    schedule: (
+      { fromMs, ...request }: RuleSetOwner & { version: number; fromMs: number | null },
+      by: Actor,
+    ) => publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by),
     /** The previously published rule set, or null. */
-    async before({ organisation }: Whose): Promise<RuleSet | null> {
+    async before({ organisation }: RuleSetOwner): Promise<RuleSet | null> {
       const { before } = policy.of(resolveOwner(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
-    undo: (request: Whose & { version: number }, by: Actor) =>
+    undo: (request: RuleSetOwner & { version: number }, by: Actor) =>
       publishWithApproval(request, { type: 'UndoRuleBook', at: by.atMs }, by),
     /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
     explain: (request: ExplainRequest) => explain(deps, dryRuns, resolveOwner(request.organisation), request),
@@ -122,13 +126,13 @@ async function explain(
   deps: ServiceDeps,
   dryRuns: Pick<DryRuns, 'run'>,
   owner: string | null,
-  { isScoped = false, mail, book }: ExplainRequest,
+  { isScoped = false, mail, book: which }: ExplainRequest,
 ): Promise<readonly DryRunDecision[]> {
   const { policy } = deps.models;
   const saved = policy.of(owner);
-  const chosen = (book === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
-  if (!chosen)
-    throw new AdminRefusal('unknown', book === 'draft' ? 'There is no draft.' : 'There are no rules.');
+  const ruleSet = (which === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
+  if (!ruleSet)
+    throw new AdminRefusal('unknown', which === 'draft' ? 'There is no draft.' : 'There are no rules.');
   const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
     const message = `The gateway accepts messages of up to ${sizeBytesMax} bytes.`;
@@ -136,7 +140,7 @@ async function explain(
   }
   const sender = mail.sender === '' ? '' : addressOf(mail.sender);
   const recipients = [...new Set(mail.recipients.map(addressOf))];
-  const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: chosen });
+  const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: ruleSet });
   const { people } = deps.models;
   if (outcome.kind === 'held') {
     return outcome.recipients.map((recipient) => ({

@@ -6,7 +6,7 @@ import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PlanResult } from './result-text.ts';
 
-export interface RuleBookState {
+export interface RuleSetState {
   /** Set if the organisation has no rules of its own, so that `published` is the shared rule set. */
   readonly isCommon?: boolean;
   readonly published: {
@@ -105,6 +105,6 @@ export interface DryRunDecision extends PlanResult {
 }
 
 /** The rule set's owner. If absent, the shared rule set, which applies to organisations without their own. */
-export interface Whose {
+export interface RuleSetOwner {
   readonly organisation?: string | undefined;
 }

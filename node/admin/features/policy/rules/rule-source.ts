@@ -25,8 +25,8 @@ export type RuleSource = {
 );
 
 /** Also accepts an incomplete rule set. */
-export function ruleSourceOf(book: RuleSet | Readonly<Record<string, unknown>>): string {
-  return stringify(book, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
+export function ruleSourceOf(ruleSet: RuleSet | Readonly<Record<string, unknown>>): string {
+  return stringify(ruleSet, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
 }
 
 /** `names` comes from the user directory. A condition that no user matches produces a warning. */

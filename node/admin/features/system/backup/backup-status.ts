@@ -1,5 +1,6 @@
-/** This gateway's backup status, derived from the event log. */
+/** This gateway's backup status and alerts, derived from the event log. */
 import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 
@@ -25,5 +26,17 @@ export function backupStatus(
     lastTested,
     failed: ended?.end && 'problem' in ended.end ? ended : null,
     isOld: planned !== null && isBackupOld(planned, testedAt, nowMs),
+  };
+}
+
+export function backupAlerts(deps: Pick<ServiceDeps, 'models' | 'settings'>): AlertSource {
+  return (nowMs) => {
+    const { failed, isOld } = backupStatus(deps, nowMs);
+    const alerts: Alert[] = [];
+    const end = failed?.end;
+    if (end?.outcome === 'failed' || end?.outcome === 'test-failed')
+      alerts.push(createAlert('amber', `backup-${end.outcome}`, { problem: end.problem }));
+    if (isOld) alerts.push(createAlert('amber', 'backup-old'));
+    return alerts;
   };
 }

@@ -4,13 +4,14 @@ import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:o
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RecordDeps, recordAction } from './action-record.ts';
+import { type RecordDeps, recordAction, unrecordedActions } from './action-record.ts';
 import type { MachineRequest, MachineState } from './system-types.ts';
 
 const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
@@ -78,3 +79,24 @@ async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<
   const [failed] = result.failed;
   if (failed) throw new AdminRefusal('not-allowed', `The process ${name} did not restart. ${failed.problem}`);
 }
+
+const UNRECORDED_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.
+
+/** Alerts about this host: it is stopped or draining, or actions on it are not yet in the event log. */
+export const systemAlerts =
+  (deps: RecordDeps): AlertSource =>
+  (nowMs) => {
+    const alerts: Alert[] = [];
+    const set = readRunLevel(deps.layout);
+    if (set && set.level !== 'running') {
+      const { level, actor, reason } = set;
+      alerts.push(
+        level === 'stopped'
+          ? createAlert('red', 'gateway-stopped', { actor, reason })
+          : createAlert('amber', 'gateway-draining', { actor, reason }),
+      );
+    }
+    const count = unrecordedActions(deps).filter(({ by }) => nowMs - by.atMs > UNRECORDED_MS).length;
+    if (count > 0) alerts.push(createAlert('amber', 'acts-unrecorded', { number: count }));
+    return alerts;
+  };

@@ -5,9 +5,8 @@ import type { RecordDeps } from '#node/admin/features/system/host/action-record.
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
-import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
 import { installCertificate, usesManagedFile } from './install-certificate.ts';
-import { orderByAcme } from './order-by-acme.ts';
+import { type AcmeOrder, orderByAcme, readAcmeOrder, saveAcmeOrder } from './order-by-acme.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
 
 const RENEW_AFTER = 2 / 3; // Of the lifetime: 30 days before a 90-day certificate expires.

@@ -9,13 +9,13 @@ import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
-import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
 import {
   fingerprintOf,
   installCertificate,
   installOwnAuthority,
   usesManagedFile,
 } from './install-certificate.ts';
+import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './order-by-acme.ts';
 import { activeOrder } from './renew-by-acme.ts';
 import {
   type AcmeRequest,

@@ -5,7 +5,7 @@ import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import { valueAt } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import type { Keeper, SettingsEntry } from './settings-types.ts';
+import type { ManagingRole, SettingsEntry } from './settings-types.ts';
 
 const NETWORK = `
   hostname receive.listeners receive.submission receive.tls receive.postmaster
@@ -22,18 +22,18 @@ const SYSTEM = `
   spool.shadow spool.selfFenceGraceMs
   alarms.raiseAfterMs alarms.endAfterMs alarms.remindAfterMs alarms.pageUrl`;
 
-const managedBy = (names: string, keeper: Keeper): [string, Keeper][] =>
+const managedBy = (names: string, role: ManagingRole): [string, ManagingRole][] =>
   names
     .trim()
     .split(/\s+/)
-    .map((name) => [name, keeper]);
+    .map((name) => [name, role]);
 
 /**
  * Entries not listed here, including any added later, can be changed only on the host. That covers everything that
  * names a file or program, which would give the operator the gateway user's privileges. It also covers `tryOut`, which
  * would discard a production gateway's mail.
  */
-export const KEEPERS: ReadonlyMap<string, Keeper> = new Map([
+export const MANAGING_ROLES: ReadonlyMap<string, ManagingRole> = new Map([
   ...managedBy(NETWORK, 'network'),
   ...managedBy(SYSTEM, 'system'),
 ]);
@@ -72,7 +72,7 @@ export function entriesOf(text: string): SettingsEntry[] {
   const of = valuesOf(text);
   return ENTRY_NAMES.map((name) => {
     const { value, isWritten } = of(name);
-    return { name, value: formatValue(value), isWritten, keeper: KEEPERS.get(name) ?? null };
+    return { name, value: formatValue(value), isWritten, keeper: MANAGING_ROLES.get(name) ?? null };
   });
 }
 

@@ -1,7 +1,7 @@
 /** Procedures for the responding gateway's `sealgate.yaml`. Each of the two roles has its own change procedure. */
 import { z } from 'zod';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { Keeper } from './settings-types.ts';
+import type { ManagingRole } from './settings-types.ts';
 
 const VALUE_CHARS_MAX = 100_000; // A thousand routes; the old and new values fit in one event.
 const ENTRIES_MAX = 50; // Enough for all changeable entries.
@@ -11,11 +11,11 @@ const entries = z
   .min(1)
   .max(ENTRIES_MAX);
 
-const changeBy = (keeper: Keeper) =>
-  change({ access: keeper, scope: 'gateway', discloses: 'nothing', dangerous: true })
+const changeBy = (role: ManagingRole) =>
+  change({ access: role, scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ entries, version: line(64).optional(), reason }))
     .mutation(({ ctx, input: { reason: why, ...wanted } }) =>
-      ctx.services.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
+      ctx.services.settings.change({ role, ...wanted }, actorOf(ctx, why)),
     );
 
 const readSettings = read({

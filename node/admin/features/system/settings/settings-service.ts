@@ -12,9 +12,15 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type SettingsApplier, versionOf } from './apply-settings.ts';
 import { guardedDraft } from './guarded-draft.ts';
-import { differenceOf, ENTRY_NAMES, entriesOf, KEEPERS, withoutPasswords } from './settings-entries.ts';
+import {
+  differenceOf,
+  ENTRY_NAMES,
+  entriesOf,
+  MANAGING_ROLES,
+  withoutPasswords,
+} from './settings-entries.ts';
 import type {
-  Keeper,
+  ManagingRole,
   SettingsOutcome,
   SettingsPreview,
   SettingsState,
@@ -24,7 +30,7 @@ import type {
 function changeOf({ name, value }: WantedEntry): EntryChange {
   if (!ENTRY_NAMES.includes(name))
     throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
-  if (!KEEPERS.has(name))
+  if (!MANAGING_ROLES.has(name))
     throw new AdminRefusal('not-allowed', `${name} can be changed only on the host, in sealgate.yaml.`);
   const yaml = readYaml(value ?? '', { keepsUnits: true });
   if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined };
@@ -66,16 +72,16 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
     },
     /** Rejects entries that belong to the other role, and fails if the file no longer matches `version`. */
     async change(
-      request: { keeper: Keeper; entries: readonly WantedEntry[]; version?: string | undefined },
+      request: { role: ManagingRole; entries: readonly WantedEntry[]; version?: string | undefined },
       by: Actor,
     ): Promise<SettingsOutcome> {
-      const { keeper, entries, version } = request;
+      const { role, entries, version } = request;
       const changes = entries.map(changeOf);
-      const other = entries.find(({ name }) => KEEPERS.get(name) !== keeper);
+      const other = entries.find(({ name }) => MANAGING_ROLES.get(name) !== role);
       if (other)
         throw new AdminRefusal(
           'not-allowed',
-          `${other.name} is managed by the ${KEEPERS.get(other.name)} operator.`,
+          `${other.name} is managed by the ${MANAGING_ROLES.get(other.name)} operator.`,
         );
       const draft = guardedDraft(settings, changes);
       if (version !== undefined && version !== versionOf(draft.before))

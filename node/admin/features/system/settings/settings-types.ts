@@ -2,7 +2,7 @@
 import type { ChangedEntry, LastChange } from '#domain/admin/setup/settings-record.ts';
 
 /** The role that may change an entry, besides the administrator. */
-export type Keeper = 'network' | 'system';
+export type ManagingRole = 'network' | 'system';
 
 export interface SettingsEntry {
   /** The dotted name, such as `web.port`. */
@@ -12,7 +12,7 @@ export interface SettingsEntry {
   /** False if the value is the default. */
   readonly isWritten: boolean;
   /** Null if it can be changed only by editing the file on the host. */
-  readonly keeper: Keeper | null;
+  readonly keeper: ManagingRole | null;
 }
 
 export interface SettingsState {

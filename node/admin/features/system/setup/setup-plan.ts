@@ -120,7 +120,7 @@ export async function currentAuthority(deps: ServiceDeps) {
 }
 
 /** Throws AdminRefusal if the senders are missing or are not valid patterns. */
-export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleSet {
+export function ruleSetOf({ book, always }: NonNullable<Answers['rules']>): RuleSet {
   if (book === 'board-and-hr' && always.length === 0)
     throw new AdminRefusal('malformed', 'Specify the senders whose mail is always encrypted.');
   const read = parseRuleSet(ruleSetTemplate(book, always));
@@ -167,7 +167,7 @@ export async function planSetup(deps: ServiceDeps, answers: Answers, leaveTryOut
   const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
   const draft = guardedDraft(settings, settingsFromAnswers(answers, situation));
 
-  const chosen = answers.rules ? bookOf(answers.rules) : null;
+  const chosen = answers.rules ? ruleSetOf(answers.rules) : null;
   const book = isDeepStrictEqual(chosen, models.policy.published?.book) ? null : chosen;
   const findings = [
     ...(staysTryOut ? [] : gapsIn(draft.settings, answers, domains)),

@@ -1,6 +1,7 @@
 /** The initial setup. Domains and rules are changed through their own services, so that their validation applies. */
 
 import { randomUUID } from 'node:crypto';
+import { isIPv6 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -26,9 +27,8 @@ import { isRange } from '#node/platform/config/written-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
-import { internalListener, mailServerConfig } from './mail-server-config.ts';
 import { handOver, type Server, serverName } from './probe-server.ts';
-import { bookOf, currentAuthority, domainsOf, EXAMPLE, type Planned, planSetup } from './setup-plan.ts';
+import { currentAuthority, domainsOf, EXAMPLE, type Planned, planSetup, ruleSetOf } from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps {
@@ -47,24 +47,28 @@ function validateAnswers(answers: Answers): Answers {
     throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
   if (authority?.kind === 'own' && !URL.canParse(authority.crlUrl))
     throw new AdminRefusal('malformed', `${authority.crlUrl} is not a valid URL.`);
-  if (rules) bookOf(rules);
+  if (rules) ruleSetOf(rules);
   return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
 }
 
 /** Each command needs its own request ID. */
 const withNewRequestId = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
 
-async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise<void> {
+async function publish({ policy }: SetupDeps, ruleSet: RuleSet, by: Actor): Promise<void> {
   const { draft, version } = await policy.state();
-  if (draft === null) await policy.saveDraft({ book, version }, withNewRequestId(by));
-  else if (!isDeepStrictEqual(draft.book, book))
+  if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(by));
+  else if (!isDeepStrictEqual(draft.book, ruleSet))
     throw new AdminRefusal('not-allowed', 'There is a draft rule set. Publish or discard it first.');
   await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(by));
 }
 
 /** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
-async function applyLogChanges(deps: SetupDeps, { plan, draft, book }: Planned, by: Actor): Promise<void> {
-  if (book) await publish(deps, book, by);
+async function applyLogChanges(
+  deps: SetupDeps,
+  { plan, draft, book: ruleSet }: Planned,
+  by: Actor,
+): Promise<void> {
+  if (ruleSet) await publish(deps, ruleSet, by);
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
@@ -166,4 +170,35 @@ async function sendTestMail(
   const finding =
     refusal === null ? found('handed-over', serverName(server)) : found('send-yourself', sender, refusal);
   return { sinceMs, finding };
+}
+
+interface Listener {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The gateway's internal listener, as another host addresses it. */
+function internalListener({ receive, hostname }: Settings): Listener | null {
+  const listener = receive.listeners.find(({ zone }) => zone === 'inside');
+  if (!listener) return null;
+  return {
+    host: ['0.0.0.0', '::'].includes(listener.address) ? hostname : listener.address,
+    port: listener.port,
+  };
+}
+
+/** Generates the commands that make the internal mail server send all outgoing mail to the gateway. */
+function mailServerConfig({ mailServer }: Answers, { host, port }: Listener): string | null {
+  if (mailServer?.kind === 'postfix')
+    return [
+      `postconf -e 'relayhost = [${isIPv6(host) ? 'ipv6:' : ''}${host}]:${port}'`,
+      `postconf -e 'smtp_tls_security_level = may'`,
+      'postfix reload',
+    ].join('\n');
+  if (mailServer?.kind !== 'exchange') return null;
+  return [
+    `New-SendConnector -Name 'Sealgate' -Usage Custom -AddressSpaces 'SMTP:*;1' -DNSRoutingEnabled $false -SmartHosts '${host}' -Port ${port} -SmartHostAuthMechanism None`,
+    '# Mail can bypass the gateway through any other connector in this list. Disable those that you do not need:',
+    'Get-SendConnector | Format-Table Name, AddressSpaces, Enabled',
+  ].join('\n');
 }

@@ -6,6 +6,7 @@ import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
   commonOffers,
@@ -19,6 +20,7 @@ import {
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type { RequestedUpgrade } from '#projections/upgrade.ts';
 import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
 import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
@@ -79,17 +81,11 @@ const TURN_MS = 3000; // The other gateway responds from memory.
 const requestSchema = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
 const turnResponseSchema = z.object({ waitsFor: z.string() });
 
-export interface Upgrades {
-  readonly service: UpgradeService;
-  /** Handles another gateway's request. Returns null for requests of other kinds. */
-  answer(request: unknown): Promise<unknown> | null;
-  /** Call every few seconds. Rejects with the event log's errors. */
-  poll(): Promise<void>;
-}
+export type Upgrades = ReturnType<typeof upgrades>;
 
 type UpgradeDeps = SurveyDeps & DrainDeps;
 
-export function upgrades(deps: UpgradeDeps, status: StatusService, installer: Installer): Upgrades {
+export function upgrades(deps: UpgradeDeps, status: StatusService, installer: Installer) {
   const { models, cluster, others, settings } = deps;
   const { ownFacts, ...checks } = surveyor(deps, status, installer);
   const job = new UpgradeJob();
@@ -104,12 +100,14 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
 
   return {
     service: upgradeService(deps, checks.survey, waitOf),
-    answer(request) {
+    /** Handles another gateway's request. Returns null for requests of other kinds. */
+    answer(request: unknown): Promise<unknown> | null {
       const kind = requestSchema.safeParse(request).data?.ask;
       if (kind === undefined) return null;
       return kind === 'upgrade-facts' ? ownFacts() : Promise.resolve({ waitsFor: job.waitsFor });
     },
-    async poll() {
+    /** Call every few seconds. Rejects with the event log's errors. */
+    async poll(): Promise<void> {
       if (models.upgrade.last === null) return;
       self ??= (await cluster.view()).self;
       const node = self;
@@ -223,3 +221,14 @@ function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolea
     obstacles: [...obstaclesIn(survey), ...lacks.filter((sentence) => sentence !== '')],
   };
 }
+
+/** The alert for an upgrade that has stopped on an error. */
+export const upgradeAlerts =
+  (models: Pick<ReadModels, 'upgrade'>): AlertSource =>
+  () => {
+    const { last } = models.upgrade;
+    const name = turnOf(last)?.name;
+    if (last?.state !== 'stopped' || name === undefined) return [];
+    const { version, step, cause } = last;
+    return [createAlert('amber', 'upgrade-stopped', { version, name, step, cause })];
+  };

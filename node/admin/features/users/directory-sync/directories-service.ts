@@ -12,7 +12,7 @@ import { refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
 import { conditionAfter, type PublishingDeps } from './publishing.ts';
-import type { Readings } from './readings.ts';
+import type { Readings } from './synchronise.ts';
 import { haltRefusal, planned, recordCondition, sendDirectoryCommand, synchronise } from './synchronise.ts';
 import { testServers } from './test-servers.ts';
 
@@ -79,11 +79,8 @@ export function directoriesService(deps: Deps) {
           'malformed',
           'Publishing certificates requires a bind user and either ldaps:// or StartTLS.',
         );
-      await sendDirectoryCommand(
-        deps,
-        { type: 'SetDirectory', settings: await withSealedPassword(settings) },
-        by,
-      );
+      const sealed = await withSealedPassword(settings);
+      await sendDirectoryCommand(deps, { type: 'SetDirectory', settings: sealed }, by);
     },
     /** Its lists, users and seats are kept. */
     async remove({ name }: { name: string }, by: Actor) {

@@ -8,7 +8,7 @@ import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/u
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { conditionAfter, type PublishingDeps } from './publishing.ts';
-import type { Readings } from './readings.ts';
+import type { Readings } from './synchronise.ts';
 import { recordCondition, type SyncResult, synchronise } from './synchronise.ts';
 
 const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.

@@ -32,6 +32,7 @@ import {
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { appendWithRetry, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
@@ -200,4 +201,21 @@ async function recordClientCertificates(
       draftOf(clientCertificatesDecider, stream, event, own, first + n),
     );
   });
+}
+
+/** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */
+export interface Readings {
+  enqueue<T>(read: () => Promise<T>): Promise<T>;
+  note(name: string, atMs: number): void;
+  /** Null if it has not been read since the process started. */
+  lastMs(name: string): number | null;
+}
+
+export function readings(): Readings {
+  const last = new Map<string, number>();
+  return {
+    enqueue: concurrencyLimit(1),
+    note: (name, atMs) => void last.set(name.toLowerCase(), atMs),
+    lastMs: (name) => last.get(name.toLowerCase()) ?? null,
+  };
 }

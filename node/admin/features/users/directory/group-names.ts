@@ -4,17 +4,12 @@ import { commonName, namesIn } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { LineProblem } from './parse-table.ts';
 
-export interface GroupNames {
-  in(cell: string, line: number): string[];
-  readonly problems: readonly LineProblem[];
-}
-
-export function groupNames(): GroupNames {
+export function groupNames() {
   const fullNames = new Map<string, string>();
   const problems: LineProblem[] = [];
   return {
     problems,
-    in(cell, line) {
+    in(cell: string, line: number): string[] {
       return namesIn(cell).map((fullName) => {
         const name = commonName(fullName);
         if (name === fullName) return name;

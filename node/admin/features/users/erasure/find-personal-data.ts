@@ -213,6 +213,6 @@ function listsThatStay({ directory }: ReadModels, address: string): string[] {
 
 function isInRules({ policy, organisations }: ReadModels, address: string): boolean {
   const records = [policy, ...organisations.names().map((name) => policy.of(name))];
-  const books = records.flatMap(({ published, draft }) => [published?.book, draft?.book]);
-  return JSON.stringify(books).toLowerCase().includes(JSON.stringify(address));
+  const ruleSets = records.flatMap(({ published, draft }) => [published?.book, draft?.book]);
+  return JSON.stringify(ruleSets).toLowerCase().includes(JSON.stringify(address));
 }

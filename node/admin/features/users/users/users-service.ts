@@ -10,9 +10,9 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import {
   awaitReadModels,
+  knownOrganisation,
   matches,
   paginate,
   perform,

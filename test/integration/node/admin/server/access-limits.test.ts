@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { bind } from '#node/admin/features/access/operators/bind-operator.ts';
 import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { selfActor } from '#node/admin/features/access/operators/sign-in-deps.ts';
-import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';
+import type { TokenRow } from '#node/admin/server/rest/tokens-service.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';

@@ -13,8 +13,7 @@ import {
   createAlertMonitor,
   type MonitorDeps,
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';

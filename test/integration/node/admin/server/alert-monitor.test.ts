@@ -14,8 +14,7 @@ import {
   createAlertMonitor,
   type MonitorDeps,
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';

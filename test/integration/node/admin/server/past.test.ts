@@ -69,11 +69,11 @@ describe('the services for a past time', () => {
     const present = { ...parts, validate: validationHere(parts.nowMs) };
     past = pastService(parts, (models, atMs) => {
       const then = pastDeps(present, models, atMs);
-      const judge = certificateValidator(models, then.validate, then.nowMs);
+      const validator = certificateValidator(models, then.validate, then.nowMs);
       const ports: AdminServices = {
         ...demoPorts(demoState()),
         people: usersService(then),
-        certificates: certificatesService({ ...then, judge }),
+        certificates: certificatesService({ ...then, validator }),
       };
       return {
         services: ports,

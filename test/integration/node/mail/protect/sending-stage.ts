@@ -18,7 +18,7 @@ import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
-import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
+import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

@@ -1,7 +1,6 @@
 /** In-memory tokens for admin UI tests. They cannot be used to call the API. */
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { TokensService } from '#node/admin/server/rest/tokens-service.ts';
-import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';
+import type { TokenRow, TokensService } from '#node/admin/server/rest/tokens-service.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -23,7 +23,7 @@ import { runningLedger } from '../../storage/ledger/running-ledger.ts';
 const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
 
 export interface RealParts {
-  readonly parts: CertificatesDeps & { readonly nowMs: () => number };
+  readonly parts: CertificatesDeps & { readonly judge: CertificatesDeps['validator'] };
   /** A request by this operator, or by `cli`, at the current time. */
   by(who: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
@@ -45,9 +45,21 @@ export async function realParts(): Promise<RealParts> {
   let aheadMs = 0;
   const nowMs = (): number => Date.now() + aheadMs;
   const settings = settingsSchema.parse({ data: layout.root });
-  const judge = certificateValidator(models, validationHere(nowMs), nowMs);
+  const validator = certificateValidator(models, validationHere(nowMs), nowMs);
   const authority = certificateAuthority({ ledger, keys }, SETTINGS);
-  const parts = { settings, layout, log, ledger, keys, models, feed, judge, authority, nowMs };
+  const parts = {
+    settings,
+    layout,
+    log,
+    ledger,
+    keys,
+    models,
+    feed,
+    validator,
+    judge: validator,
+    authority,
+    nowMs,
+  };
   const by = (who: string, reason = 'test'): Actor => ({
     actor: who === 'cli' ? who : `operator/${who}`,
     reason,

@@ -24,7 +24,7 @@ function knowing(certificates: number): ServiceDeps {
 describe('the certificate list', () => {
   const parts = knowing(CERTIFICATES);
   const asked: string[] = [];
-  const judge = {
+  const validator = {
     mayEncrypt: async (known: { facts: { sha256: string } }) => {
       asked.push(known.facts.sha256);
       return true;
@@ -34,7 +34,7 @@ describe('the certificate list', () => {
     asked.length = 0;
     const request = { search: '', kind: null, technology: null, page: 0, pageRows: 10, ...change };
     return listCertificates(parts, request, {
-      judge: judge as never,
+      validator: validator as never,
       nowMs: 1000,
       isTrustedAuthority: () => assert.fail(),
       isListed: () => assert.fail(),
@@ -69,7 +69,7 @@ describe('the certificate list', () => {
       isListed: () => assert.fail(),
       undecided: new Set<string>(),
     };
-    const [row] = (await listCertificates(parts, request, { judge: revoked as never, ...rows })).rows;
+    const [row] = (await listCertificates(parts, request, { validator: revoked as never, ...rows })).rows;
     assert.deepEqual([row?.revoked, row?.usable], [true, false]);
   });
 

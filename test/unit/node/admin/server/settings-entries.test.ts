@@ -1,7 +1,11 @@
 /** The `sealgate.yaml` entries in the admin UI, and the answers given at first run. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
+import {
+  ENTRY_NAMES,
+  entriesOf,
+  MANAGING_ROLES,
+} from '#node/admin/features/system/settings/settings-entries.ts';
 import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
 import { settingsFromAnswers } from '#node/admin/features/system/setup/setup-plan.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
@@ -10,7 +14,7 @@ const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
   it('exist in the file, and each has a description in the admin UI', () => {
-    for (const name of KEEPERS.keys()) {
+    for (const name of MANAGING_ROLES.keys()) {
       assert.ok(ENTRY_NAMES.includes(name), name);
       assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
     }

@@ -16,7 +16,7 @@ import { exportMany } from '#node/admin/features/pki/certificates/certificate-ex
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
-import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PendingKeys } from '#node/mail/protect/key-learning/pending-keys.ts';
 import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';

@@ -10,8 +10,8 @@ import type { DirectoryService } from '#node/admin/features/users/directory/dire
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';

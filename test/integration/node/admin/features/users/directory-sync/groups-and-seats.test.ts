@@ -12,7 +12,7 @@ import { directorySchema } from '#domain/users/directories.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';

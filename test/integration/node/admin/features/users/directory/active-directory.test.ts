@@ -23,7 +23,7 @@ import {
 } from '#node/admin/features/users/directory/read-server.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
