@@ -1,7 +1,12 @@
 /** Trust anchors, and our own CAs with their latest CRLs. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type Authority, authorityDecider } from '#domain/pki/certificates/authority.ts';
+import {
+  type Authority,
+  authorityDecider,
+  type RevokedSerial,
+  revokedEntries,
+} from '#domain/pki/certificates/authority.ts';
 import { type TrustAnchor, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { CategoryProjection } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
@@ -10,14 +15,13 @@ export type ActiveAuthority = Extract<Authority, { status: 'active' }>;
 export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
 
 type RevokedList = ActiveAuthority['revoked'];
-type RevokedEntry = NonNullable<RevokedList>['line'];
 
-/** Revocations are saved as an array, because a linked list of thousands is too deep to serialise. */
+/** Revocations are saved as an array, newest first, because a linked list of thousands is too deep to serialise. */
 interface SavedAuthorities {
   readonly authorities: readonly {
     readonly id: string;
     readonly state: Authority;
-    readonly revoked: readonly RevokedEntry[];
+    readonly revoked: readonly RevokedSerial[];
   }[];
   readonly anchors: ReadonlyMap<string, TrustAnchor>;
   readonly revision: number;
@@ -36,7 +40,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   save(): SavedAuthorities {
     const authorities = [...this.#authorities.byId].map(([id, state]) => {
       if (state.status === 'absent') return { id, state, revoked: [] };
-      return { id, state: { ...state, revoked: null }, revoked: toArray(state.revoked) };
+      return { id, state: { ...state, revoked: null }, revoked: revokedEntries(state.revoked).reverse() };
     });
     return { authorities, anchors: this.#anchors.byId, revision: this.revision };
   }
@@ -66,14 +70,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   }
 }
 
-/** Newest first, like the linked list. */
-function toArray(list: RevokedList): RevokedEntry[] {
-  const lines: RevokedEntry[] = [];
-  for (let rest = list; rest; rest = rest.before) lines.push(rest.line);
-  return lines;
-}
-
-function toLinkedList(lines: readonly RevokedEntry[]): RevokedList {
+function toLinkedList(lines: readonly RevokedSerial[]): RevokedList {
   return lines.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
 }
 

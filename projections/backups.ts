@@ -6,8 +6,8 @@ import {
   type PlannedBackups,
 } from '#domain/admin/backup/backup-plan.ts';
 import { BACKUP_STREAMS, type BackupRun, backupDecider, hasPassed } from '#domain/admin/backup/backup-run.ts';
-import { evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
+import { evolve, StateProjection } from './folds.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 const RUNS_KEPT = 60; // Per gateway: two months of daily backups. The log has them all.
 
@@ -21,51 +21,43 @@ interface Saved {
   readonly runs: readonly NamedRun[];
 }
 
-export class BackupsProjection implements Projection<Saved> {
-  #state: Saved = { planned: null, runs: [] };
+export class BackupsProjection extends StateProjection<Saved> {
+  protected state: Saved = { planned: null, runs: [] };
 
   apply(event: RecordedEvent): void {
-    const { planned, runs } = this.#state;
+    const { planned, runs } = this.state;
     if (event.stream === BACKUP_PLAN_STREAM) {
-      this.#state = { planned: evolve(backupPlanDecider, planned, event), runs };
+      this.state = { planned: evolve(backupPlanDecider, planned, event), runs };
     }
     const name = streamId(event, BACKUP_STREAMS);
     if (name === null) return;
     const at = runs.findIndex((run) => run.name === name);
     const run = evolve(backupDecider, runs[at] ?? null, event);
     if (!run) return;
-    if (at >= 0) this.#state = { planned, runs: runs.with(at, { ...run, name }) };
+    if (at >= 0) this.state = { planned, runs: runs.with(at, { ...run, name }) };
     else {
       const tested = this.lastTested(run.gateway);
       const dropped = this.of(run.gateway).slice(RUNS_KEPT - 1);
       const kept = runs.filter((item) => item === tested || !dropped.includes(item));
-      this.#state = { planned, runs: [{ ...run, name }, ...kept] };
+      this.state = { planned, runs: [{ ...run, name }, ...kept] };
     }
   }
 
   get planned(): PlannedBackups | null {
-    return this.#state.planned;
+    return this.state.planned;
   }
 
   /** The runs of all gateways, newest first. */
   get runs(): readonly NamedRun[] {
-    return this.#state.runs;
+    return this.state.runs;
   }
 
   of(gateway: string): NamedRun[] {
-    return this.#state.runs.filter((run) => run.gateway === gateway);
+    return this.state.runs.filter((run) => run.gateway === gateway);
   }
 
   /** The newest backup that has been restored successfully. */
   lastTested(gateway: string): NamedRun | null {
     return this.of(gateway).find(hasPassed) ?? null;
-  }
-
-  save(): Saved {
-    return this.#state;
-  }
-
-  restore(saved: Saved): void {
-    this.#state = saved;
   }
 }

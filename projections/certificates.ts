@@ -1,6 +1,4 @@
-/**
- * Certificates by fingerprint, by address and by public key.
- */
+/** Certificates by fingerprint, by address and by public key. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
@@ -84,7 +82,6 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#byFingerprint.findLast(sha256, matches);
   }
 
-  /** Adds a row to the indexes. */
   #addToIndexes(row: number, { facts }: KnownCertificate): void {
     const { sha256, publicKeySha256, usages, addresses } = facts;
     this.#byFingerprint.add(sha256, row);
@@ -166,10 +163,6 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   #known(rows: readonly number[]): KnownCertificate[] {
-    return this.#visible(rows).map((row) => this.#all.at(row));
-  }
-
-  #visible(rows: readonly number[]): readonly number[] {
-    return this.#erased.size === 0 ? rows : rows.filter((row) => !this.#erased.has(row));
+    return rows.filter((row) => !this.#erased.has(row)).map((row) => this.#all.at(row));
   }
 }

@@ -1,14 +1,12 @@
 /** Time stamps of the event log: the interval, the latest stamp, and whether any events are not yet covered. */
 
 import {
-  type CheckpointStampsChosen,
   STAMP_POLICY_STREAM,
   STAMPS_STREAM,
   type Stamps,
   stampPolicyDecider,
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
 import { evolve } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
@@ -31,7 +29,7 @@ export class CheckpointStampsProjection implements Projection<SavedStamps> {
     }
     this.#lastChange = event.position;
     if (event.stream === STAMP_POLICY_STREAM)
-      this.everyMinutes = decodeEvent<CheckpointStampsChosen>(stampPolicyDecider, event).everyMinutes;
+      this.everyMinutes = evolve(stampPolicyDecider, this.everyMinutes, event);
   }
 
   get hasUnstamped(): boolean {

@@ -1,5 +1,6 @@
 /** The cloud mail servers. */
 
+import { domainOf } from '#domain/formats/address/address.ts';
 import {
   type CloudServer,
   cloudServerDecider,
@@ -48,7 +49,7 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
 
   /** The server that hosts this address's mailbox, if mail is returned to it. */
   mailboxesOf(address: string): string | null {
-    return this.#mailboxes.get(address.slice(address.lastIndexOf('@') + 1).toLowerCase()) ?? null;
+    return this.#mailboxes.get(domainOf(address).toLowerCase()) ?? null;
   }
 
   #indexMailboxes(): void {

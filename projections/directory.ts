@@ -1,11 +1,13 @@
 /** The user directory: the merged contents of all imported lists. */
+
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
 import { type GroupPath, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { TableProjection } from './folds.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 // The last holder of an address in a connected directory, even if no entry has the address any more.
 
@@ -73,15 +75,14 @@ interface Index {
   readonly held: ReadonlyMap<string, readonly string[]>;
 }
 
-export class DirectoryProjection implements Projection<ReadonlyMap<string, ImportedList>> {
-  readonly #lists = new Map<string, ImportedList>();
+export class DirectoryProjection extends TableProjection<ImportedList> {
   #index: Index | null = null;
   #names: DirectoryNames | null = null;
 
   apply(event: RecordedEvent): void {
     const id = streamId(event, 'people-list');
     if (id === null) return;
-    const before = this.#lists.get(id);
+    const before = this.rows.get(id);
     const change = decodeEvent<PeopleListEvent>(peopleListDecider, event);
     const state = peopleListDecider.evolve(before?.state ?? peopleListDecider.zero, change);
     const entries = before?.entries ?? new Map<string, ListEntry>();
@@ -100,16 +101,12 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
       }
     }
     const directory = change.type === 'PeopleListImported' ? (change.directory ?? null) : null;
-    this.#lists.set(id, { name, state, entries, holders, atMs: event.atMs, by: event.actor, directory });
+    this.rows.set(id, { name, state, entries, holders, atMs: event.atMs, by: event.actor, directory });
     this.#invalidate();
   }
 
-  save(): ReadonlyMap<string, ImportedList> {
-    return this.#lists;
-  }
-
-  restore(saved: ReadonlyMap<string, ImportedList>): void {
-    refill(this.#lists, saved);
+  override restore(saved: ReadonlyMap<string, ImportedList>): void {
+    super.restore(saved);
     this.#invalidate();
   }
 
@@ -120,16 +117,16 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
 
   /** Also returns a removed list, since its next import continues the same stream. */
   list(name: string): ImportedList | null {
-    return this.#lists.get(name.toLowerCase()) ?? null;
+    return this.rows.get(name.toLowerCase()) ?? null;
   }
 
   lists(): ImportedList[] {
-    return [...this.#lists.values()].filter(({ state }) => state.kind !== null);
+    return [...this.rows.values()].filter(({ state }) => state.kind !== null);
   }
 
   /** `addresses` are all the addresses of one user. */
   about(addresses: readonly string[]): PersonFacts {
-    if (this.#lists.size === 0) return UNLISTED;
+    if (this.rows.size === 0) return UNLISTED;
     const { entries, groups } = this.#lookUp(addresses);
     if (entries.length === 0 && groups.length === 0) return UNLISTED;
     return { attributes: mergeAttributes(entries), groups: withGroupsAbove(groups, this.#groupsOf) };
@@ -178,7 +175,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   }
 
   #holdersOf(address: string): Holder[] {
-    return [...this.#lists.values()].flatMap(({ holders }) => holders.get(address) ?? []);
+    return [...this.rows.values()].flatMap(({ holders }) => holders.get(address) ?? []);
   }
 
   /** Whether a user or group has the address in any list that `counts`. */
@@ -225,7 +222,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   /** The primary address of the one user who has this address. Group lists are ignored, since they may still have a former one. */
   personOf(address: string): string | null {
     const key = entryKey(address);
-    for (const { state, entries } of this.#lists.values())
+    for (const { state, entries } of this.rows.values())
       if (state.kind === 'people' && entries.has(key)) return key;
     const [only = null, another] = this.#indexed().also.get(key) ?? [];
     return another === undefined ? only : null;
@@ -288,14 +285,14 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   readonly #groupsOf = (key: string): string[] => this.#entriesOf(key).flatMap(({ groups }) => groups);
 
   #entriesOf(key: string): ListEntry[] {
-    return [...this.#lists.values()].flatMap(({ entries }) => entries.get(key) ?? []);
+    return [...this.rows.values()].flatMap(({ entries }) => entries.get(key) ?? []);
   }
 
   #indexed(): Index {
     if (this.#index) return this.#index;
     const also = new Map<string, string[]>();
     const groups = new Map<string, string>();
-    for (const { entries } of this.#lists.values()) {
+    for (const { entries } of this.rows.values()) {
       for (const [key, entry] of entries) {
         for (const group of entry.groups)
           if (!groups.has(entryKey(group))) groups.set(entryKey(group), group);
@@ -306,7 +303,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
         }
       }
     }
-    const held = addressesById([...this.#lists.values()].map(({ holders }) => holders));
+    const held = addressesById([...this.rows.values()].map(({ holders }) => holders));
     this.#index = { also, groups, held };
     return this.#index;
   }

@@ -13,22 +13,14 @@ interface SavedDkim {
 
 export class DkimProjection implements Projection<SavedDkim> {
   readonly #domains = new CategoryProjection('dkim', dkimDecider);
-  #checks = mailChecksDecider.zero;
-  #version = 0;
+  checks = mailChecksDecider.zero;
+  /** Increases with every change. */
+  version = 0;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === MAIL_CHECKS_STREAM) this.#checks = evolve(mailChecksDecider, this.#checks, event);
+    if (event.stream === MAIL_CHECKS_STREAM) this.checks = evolve(mailChecksDecider, this.checks, event);
     else if (!this.#domains.apply(event)) return;
-    this.#version += 1;
-  }
-
-  get checks(): MailChecks {
-    return this.#checks;
-  }
-
-  /** Increases with every change. */
-  get version(): number {
-    return this.#version;
+    this.version += 1;
   }
 
   of(domain: string): DomainDkim {
@@ -45,12 +37,12 @@ export class DkimProjection implements Projection<SavedDkim> {
   }
 
   save(): SavedDkim {
-    return { domains: this.#domains.byId, checks: this.#checks, version: this.#version };
+    return { domains: this.#domains.byId, checks: this.checks, version: this.version };
   }
 
   restore({ domains, checks, version }: SavedDkim): void {
     this.#domains.restore(domains);
-    this.#checks = checks;
-    this.#version = version;
+    this.checks = checks;
+    this.version = version;
   }
 }

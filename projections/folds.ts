@@ -14,13 +14,29 @@ export function evolve<State>(fold: Fold<State>, state: NoInfer<State>, event: R
   return fold.evolve(state, decodeEvent(fold, event));
 }
 
+/** A projection whose whole state is one value, which is saved and restored without copying. */
+export abstract class StateProjection<State> implements Projection<State> {
+  protected abstract state: State;
+
+  abstract apply(event: RecordedEvent): void;
+
+  save(): State {
+    return this.state;
+  }
+
+  restore(saved: State): void {
+    this.state = saved;
+  }
+}
+
 /** The state of a single stream. */
-export class StreamProjection<State> implements Projection<State> {
-  state: State;
+export class StreamProjection<State> extends StateProjection<State> {
+  protected state: State;
   readonly #stream: string;
   readonly #fold: Fold<State>;
 
   constructor(stream: string, fold: Fold<State>) {
+    super();
     this.#stream = stream;
     this.#fold = fold;
     this.state = fold.zero;
@@ -31,14 +47,6 @@ export class StreamProjection<State> implements Projection<State> {
     if (event.stream !== this.#stream) return false;
     this.state = evolve(this.#fold, this.state, event);
     return true;
-  }
-
-  save(): State {
-    return this.state;
-  }
-
-  restore(saved: State): void {
-    this.state = saved;
   }
 }
 

@@ -8,7 +8,8 @@ import {
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { Projection, RecordedEvent } from './recorded-event.ts';
+import { StateProjection } from './folds.ts';
+import type { RecordedEvent } from './recorded-event.ts';
 
 /** A gateway's right to sign events. */
 export interface SignerSpan {
@@ -30,69 +31,55 @@ export interface Divergence {
   readonly atMs: number;
 }
 
-interface SavedGateways {
+/** Never modified in place, because a restored copy shares it. */
+interface Gateways {
   readonly cluster: Cluster;
   readonly spans: readonly SignerSpan[];
   readonly divergences: readonly Divergence[];
+  /** A gateway was removed, and the cluster key that it knows has not been replaced since. */
   readonly removedKeyIsKnown: boolean;
 }
 
-export class GatewaysProjection implements Projection<SavedGateways> {
-  #cluster: Cluster = clusterDecider.zero;
-  #spans: SignerSpan[] = [];
-  #divergences: Divergence[] = [];
-  /** A gateway was removed, and the cluster key that it knows has not been replaced since. */
-  #removedKeyIsKnown = false;
+export class GatewaysProjection extends StateProjection<Gateways> {
+  protected state: Gateways = {
+    cluster: clusterDecider.zero,
+    spans: [],
+    divergences: [],
+    removedKeyIsKnown: false,
+  };
 
   apply(event: RecordedEvent): void {
     if (event.stream !== CLUSTER_STREAM) return;
     const change = decodeEvent<ClusterEvent>(clusterDecider, event);
+    let { spans, divergences, removedKeyIsKnown } = this.state;
     if (change.type === 'GatewayAdmitted') {
-      const isFounder = this.#spans.length === 0;
+      const isFounder = spans.length === 0;
       const { node, publicKey } = change;
-      this.#spans.push({ node, publicKey, from: isFounder ? 0n : event.position, to: null });
+      spans = [...spans, { node, publicKey, from: isFounder ? 0n : event.position, to: null }];
     } else if (change.type === 'GatewayRemoved') {
-      this.#spans = this.#spans.map((span) =>
-        span.node === change.node ? { ...span, to: event.position } : span,
-      );
-      this.#removedKeyIsKnown = true;
+      spans = spans.map((span) => (span.node === change.node ? { ...span, to: event.position } : span));
+      removedKeyIsKnown = true;
     } else if (change.type === 'ClusterKeyRotated') {
-      this.#removedKeyIsKnown = false;
+      removedKeyIsKnown = false;
     } else if (change.type === 'DivergenceFound') {
       const { node, generation, from, events, at } = change;
-      this.#divergences.push({ node, generation, from, events, atMs: at });
+      divergences = [...divergences, { node, generation, from, events, atMs: at }];
     }
-    this.#cluster = clusterDecider.evolve(this.#cluster, change);
-  }
-
-  save(): SavedGateways {
-    const cluster = this.#cluster;
-    return {
-      cluster,
-      spans: this.#spans,
-      divergences: this.#divergences,
-      removedKeyIsKnown: this.#removedKeyIsKnown,
-    };
-  }
-
-  restore({ cluster, spans, divergences, removedKeyIsKnown }: SavedGateways): void {
-    this.#cluster = cluster;
-    this.#spans = [...spans];
-    this.#divergences = [...divergences];
-    this.#removedKeyIsKnown = removedKeyIsKnown;
+    const cluster = clusterDecider.evolve(this.cluster, change);
+    this.state = { cluster, spans, divergences, removedKeyIsKnown };
   }
 
   get cluster(): Cluster {
-    return this.#cluster;
+    return this.state.cluster;
   }
 
   get members(): readonly ClusterMemberState[] {
-    return this.#cluster.status === 'formed' ? this.#cluster.members : [];
+    return this.state.cluster.status === 'formed' ? this.state.cluster.members : [];
   }
 
   /** The gateway that is handing over its messages. */
   get departure(): Departure | null {
-    return this.#cluster.status === 'formed' ? this.#cluster.departure : null;
+    return this.state.cluster.status === 'formed' ? this.state.cluster.departure : null;
   }
 
   member(node: string): ClusterMemberState | null {
@@ -100,16 +87,16 @@ export class GatewaysProjection implements Projection<SavedGateways> {
   }
 
   get divergences(): readonly Divergence[] {
-    return this.#divergences;
+    return this.state.divergences;
   }
 
   get removedKeyIsKnown(): boolean {
-    return this.#removedKeyIsKnown;
+    return this.state.removedKeyIsKnown;
   }
 
   /** The raw key that must sign an event of `node` at `position`, or null if that node may not write there. */
   signerAt(node: string, position: bigint): string | null {
-    const span = this.#spans.find(
+    const span = this.state.spans.find(
       (s) => s.node === node && position > s.from && (s.to === null || position <= s.to),
     );
     return span?.publicKey ?? null;
@@ -117,6 +104,6 @@ export class GatewaysProjection implements Projection<SavedGateways> {
 
   /** Every key that was ever admitted, for signed data that has no log position. */
   get signers(): readonly SignerSpan[] {
-    return this.#spans;
+    return this.state.spans;
   }
 }

@@ -1,4 +1,5 @@
 /** The sections of the gateway's state for certificates, keys and CAs. */
+import { revokedEntries } from '#domain/pki/certificates/authority.ts';
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
 import { markOf, type StateRow } from './state-row.ts';
@@ -58,7 +59,19 @@ export const KEY_ROWS = {
       keyMark: markOf(facts.publicKey),
       inHsmOf: facts.resident ? Object.keys(facts.resident) : null,
     })),
-  authorities: (models) => authorityRows(models),
+  authorities: (models) =>
+    [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue, keyIsAway = false }) => ({
+      id: facts.authorityId,
+      purpose: facts.purpose ?? 'root',
+      certificate: facts.sha256,
+      subject: facts.subject,
+      notAfterMs: facts.notAfter,
+      crlUrl: facts.crlUrl,
+      crlNumber: crl?.number ?? null,
+      crlIsDue,
+      keyIsAway,
+      revokedSerials: revokedEntries(revoked).map(({ serial }) => serial),
+    })),
   anchors: (models) =>
     [...models.authorities.anchors()].map(({ facts }) => {
       return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
@@ -86,22 +99,3 @@ export const KEY_ROWS = {
 
 const formatCapability = ({ oid, parameters }: Capability): string =>
   parameters === null ? oid : `${oid}:${parameters}`;
-
-function authorityRows(models: ReadModels): StateRow[] {
-  return [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue, keyIsAway = false }) => {
-    const serials: string[] = [];
-    for (let rest = revoked; rest; rest = rest.before) serials.push(rest.line.serial);
-    return {
-      id: facts.authorityId,
-      purpose: facts.purpose ?? 'root',
-      certificate: facts.sha256,
-      subject: facts.subject,
-      notAfterMs: facts.notAfter,
-      crlUrl: facts.crlUrl,
-      crlNumber: crl?.number ?? null,
-      crlIsDue,
-      keyIsAway,
-      revokedSerials: serials.reverse(),
-    };
-  });
-}

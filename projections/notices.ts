@@ -1,5 +1,6 @@
 /** The mail domains' custom notice texts. */
 
+import { domainOf } from '#domain/formats/address/address.ts';
 import {
   ALL_DOMAINS,
   type NoticeTemplate,
@@ -18,7 +19,7 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
    * default speaks for the first organisation, so no other uses it.
    */
   templateFor(address: string, organisation: string | null): NoticeTemplate | undefined {
-    const domain = address.slice(address.lastIndexOf('@') + 1);
+    const domain = domainOf(address);
     const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
     return this.rows.get(domain) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
   }

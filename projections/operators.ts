@@ -26,16 +26,13 @@ export class OperatorsProjection extends TableProjection<KnownOperator> {
   }
 }
 
-// Custom roles and their permissions.
-
-type Roles = ReadonlyMap<string, readonly string[]>;
-
+/** Custom roles and their permissions. */
 export class OwnRolesProjection extends CategoryProjection<readonly string[] | null> {
   constructor() {
     super('role', ownRoleDecider);
   }
 
-  get all(): Roles {
+  get all(): ReadonlyMap<string, readonly string[]> {
     return this.rows;
   }
 

@@ -1,6 +1,6 @@
 /** External users by address: their announced capabilities and any profile that an operator chose. */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Partner, type PartnerEvent, partnerDecider, withDomain } from '#domain/pki/partners/partner.ts';
 import { TableProjection } from './folds.ts';
@@ -22,7 +22,7 @@ export class PartnersProjection extends TableProjection<Partner> {
 
   /** Includes the settings chosen for the whole domain. */
   inForce(address: string): Partner {
-    return withDomain(this.ofAddress(address), this.ofAddress(address.slice(address.lastIndexOf('@') + 1)));
+    return withDomain(this.ofAddress(address), this.ofAddress(domainOf(address)));
   }
 
   all(): Iterable<Partner> {

@@ -1,5 +1,6 @@
 /** Our mail domains, and their users who hold a seat. */
 
+import { domainOf } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   DEFAULT_RECIPIENT_CHECK,
@@ -91,7 +92,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
   }
 
   #rowOf(address: string): { state: MailDomain; sinceMs: number } | undefined {
-    return this.#domains.get(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
+    return this.#domains.get(domainOf(address).toLowerCase());
   }
 
   /** Returns null for an address outside our domains. */

@@ -2,10 +2,12 @@
  * The rule sets: the common one and those of individual organisations. Each has a published version and a draft, with
  * author, time and reason.
  */
+
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, type RuleSetEvent, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { TableProjection } from './folds.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 export interface PublishedRuleSet {
   readonly book: RuleSet;
@@ -43,33 +45,31 @@ export interface SavedRuleSet {
 const COMMON = '';
 const NONE: SavedRuleSet = { before: null, published: null, draft: null, version: 0 };
 
-export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRuleSet>> {
-  readonly #ruleSets = new Map<string, SavedRuleSet>();
-
+export class PolicyProjection extends TableProjection<SavedRuleSet> {
   apply(event: RecordedEvent): void {
     const owner = event.stream === RULE_SET_STREAM ? COMMON : streamId(event, RULE_SET_STREAM);
     if (owner === null) return;
-    const { before, published, draft } = this.#ruleSets.get(owner) ?? NONE;
+    const { before, published, draft } = this.rows.get(owner) ?? NONE;
     const { version } = event;
     const change = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     switch (change.type) {
       case 'RuleBookDraftSaved': {
         const saved = { book: change.book, savedAtMs: event.atMs, by: event.actor };
-        this.#ruleSets.set(owner, { before, published, draft: saved, version });
+        this.rows.set(owner, { before, published, draft: saved, version });
         break;
       }
       case 'RuleBookDraftDiscarded':
-        this.#ruleSets.set(owner, { before, published, draft: null, version });
+        this.rows.set(owner, { before, published, draft: null, version });
         break;
       case 'RuleBookDraftScheduled': {
         const schedule =
           change.from === null ? null : { fromMs: change.from, by: event.actor, reason: event.reason };
-        this.#ruleSets.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
+        this.rows.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
         break;
       }
       case 'RuleBookPublished': {
         const { position, atMs, actor: by, reason } = event;
-        this.#ruleSets.set(owner, {
+        this.rows.set(owner, {
           before: published?.position ?? null,
           published: { book: change.book, position, atMs, by, reason },
           draft: null,
@@ -78,14 +78,6 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
         break;
       }
     }
-  }
-
-  save(): ReadonlyMap<string, SavedRuleSet> {
-    return this.#ruleSets;
-  }
-
-  restore(saved: ReadonlyMap<string, SavedRuleSet>): void {
-    refill(this.#ruleSets, saved);
   }
 
   /** The common rule set. */
@@ -103,7 +95,7 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
 
   /** An organisation's own rule set, which may be empty. Null selects the common one. */
   of(organisation: string | null): SavedRuleSet {
-    return this.#ruleSets.get(organisation ?? COMMON) ?? NONE;
+    return this.rows.get(organisation ?? COMMON) ?? NONE;
   }
 
   /** The rule set that applies to an organisation: its own, else the common one, for which `owner` is null. */
@@ -114,18 +106,18 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
   }
 
   *drafts(): Iterable<RuleSet> {
-    for (const { draft } of this.#ruleSets.values()) if (draft) yield draft.book;
+    for (const { draft } of this.rows.values()) if (draft) yield draft.book;
   }
 
   /** Drafts scheduled for publication. `owner` is null for the common rule set. */
   *scheduled(): Iterable<{ owner: string | null; schedule: Schedule; version: number }> {
-    for (const [owner, { draft, version }] of this.#ruleSets)
+    for (const [owner, { draft, version }] of this.rows)
       if (draft?.schedule)
         yield { owner: owner === COMMON ? null : owner, schedule: draft.schedule, version };
   }
 
   /** Every published rule set. */
   *allInForce(): Iterable<PublishedRuleSet> {
-    for (const { published } of this.#ruleSets.values()) if (published) yield published;
+    for (const { published } of this.rows.values()) if (published) yield published;
   }
 }

@@ -1,6 +1,6 @@
 /** Operators' settings for addresses and domains: assigned keys and subaddress separators. */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
 import { CategoryProjection } from './folds.ts';
 
@@ -10,8 +10,6 @@ export interface AssignedKey {
   /** When the key was assigned. 0 for a domain's assignment, so that it ranks below those of the address. */
   readonly since: number;
 }
-
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 export class ReachProjection extends CategoryProjection<Reach> {
   constructor() {

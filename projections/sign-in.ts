@@ -13,18 +13,13 @@ import {
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import {
-  formatOf,
-  LOG_FORMAT_STREAM,
-  type LogFormatRaised,
-  logFormatDecider,
-} from '#domain/kernel/log-format.ts';
-import { evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
+import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { evolve, StateProjection } from './folds.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 const SESSIONS_FORMAT = formatOf({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;
 
-interface Rows {
+interface SignInState {
   settings: SignInSettings;
   logFormat: number;
   readonly credentials: Map<string, Credentials>;
@@ -34,8 +29,8 @@ interface Rows {
   readonly sessions: Map<string, Session>;
 }
 
-export class SignInProjection implements Projection<Rows> {
-  #rows: Rows = {
+export class SignInProjection extends StateProjection<SignInState> {
+  protected state: SignInState = {
     settings: signInDecider.zero,
     logFormat: logFormatDecider.zero,
     credentials: new Map(),
@@ -44,24 +39,24 @@ export class SignInProjection implements Projection<Rows> {
   };
 
   apply(event: RecordedEvent): void {
-    const rows = this.#rows;
+    const { state } = this;
     if (event.stream === SIGN_IN_STREAM) {
-      rows.settings = evolve(signInDecider, rows.settings, event);
+      state.settings = evolve(signInDecider, state.settings, event);
     } else if (event.stream === LOG_FORMAT_STREAM) {
-      rows.logFormat = decodeEvent<LogFormatRaised>(logFormatDecider, event).format;
+      state.logFormat = evolve(logFormatDecider, state.logFormat, event);
     }
     const disabled = event.kind === 'OperatorDisabled' ? streamId(event, 'operator') : null;
-    if (disabled !== null) rows.disabled.set(disabled, this.timesDisabled(disabled) + 1);
+    if (disabled !== null) state.disabled.set(disabled, this.timesDisabled(disabled) + 1);
     const operator = streamId(event, 'operator-credentials');
     if (operator !== null) {
-      rows.credentials.set(operator, evolve(credentialsDecider, this.credentialsOf(operator), event));
+      state.credentials.set(operator, evolve(credentialsDecider, this.credentialsOf(operator), event));
     }
     const id = streamId(event, 'operator-session');
     if (id !== null) this.#applyToSession(id, decodeEvent<SessionEvent>(sessionDecider, event));
   }
 
   #applyToSession(id: string, event: SessionEvent): void {
-    const { sessions, settings } = this.#rows;
+    const { sessions, settings } = this.state;
     const session = sessionDecider.evolve(sessions.get(id) ?? null, event);
     if (session !== null) sessions.set(id, session);
     if (event.type !== 'OperatorSignedIn') return;
@@ -71,38 +66,30 @@ export class SignInProjection implements Projection<Rows> {
     }
   }
 
-  save(): Rows {
-    return this.#rows;
-  }
-
-  restore(saved: Rows): void {
-    this.#rows = saved;
-  }
-
   get settings(): SignInSettings {
-    return this.#rows.settings;
+    return this.state.settings;
   }
 
   /** False while an older version can still open the log, since a mere sign-in must not prevent a downgrade. */
   get takesSessions(): boolean {
-    return this.#rows.logFormat >= SESSIONS_FORMAT;
+    return this.state.logFormat >= SESSIONS_FORMAT;
   }
 
   get sessions(): ReadonlyMap<string, Session> {
-    return this.#rows.sessions;
+    return this.state.sessions;
   }
 
   credentialsOf(operator: string): Credentials {
-    return this.#rows.credentials.get(operator) ?? credentialsDecider.zero;
+    return this.state.credentials.get(operator) ?? credentialsDecider.zero;
   }
 
   timesDisabled(operator: string): number {
-    return this.#rows.disabled.get(operator) ?? 0;
+    return this.state.disabled.get(operator) ?? 0;
   }
 
   /** The operator whose credentials match, or null. */
   findOperator(matches: (credentials: Credentials) => boolean): string | null {
-    return [...this.#rows.credentials].find(([, credentials]) => matches(credentials))?.[0] ?? null;
+    return [...this.state.credentials].find(([, credentials]) => matches(credentials))?.[0] ?? null;
   }
 
   /** The operator's subject at the current identity provider, or null if they sign in locally. */

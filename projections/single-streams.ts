@@ -1,4 +1,4 @@
-/** Where external users' keys are looked up. */
+/** Read models that each follow a single stream. */
 
 import {
   ALARM_CHANNELS_STREAM,
@@ -24,6 +24,7 @@ import {
 } from '#domain/users/directories.ts';
 import { StreamProjection } from './folds.ts';
 
+/** Where external users' keys are looked up. */
 export class KeySearchProjection extends StreamProjection<KeySearch> {
   constructor() {
     super(KEY_SEARCH_STREAM, keySearchDecider);

@@ -3,14 +3,7 @@
  * (node/cluster/membership/member/replacement-job.ts). Progress is derived from the current members. Only one runs at a
  * time. Stream `replacement`.
  */
-import {
-  accept,
-  type Decider,
-  type Decision,
-  type Instant,
-  refuse,
-  type Timed,
-} from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export const REPLACEMENT_STREAM = 'replacement';
@@ -43,43 +36,32 @@ export type ReplacementEvent = Timed<
   ({ type: 'ReplacementBegun' } & Replacement) | { type: 'ReplacementEnded'; node: string }
 >;
 
-export type ReplacementRefusal = 'another-replacement';
-
 /** The state is the replacement in progress, or null. */
 export const replacementDecider: Decider<
   ReplacementCommand,
   ReplacementEvent,
   Replacement | null,
-  ReplacementRefusal
+  'another-replacement'
 > = {
   zero: null,
   /** Version 2 of ReplacementBegun adds `withoutDrain`. */
   schemas: { ReplacementBegun: 2, ReplacementEnded: 1 },
 
   decide(command, running) {
-    switch (command.type) {
-      case 'BeginReplacement':
-        return begin(command, running);
-      case 'EndReplacement':
-        if (!running || (command.node !== null && command.node !== running.node)) return accept();
-        return accept({ type: 'ReplacementEnded', node: running.node, at: command.at });
+    if (command.type === 'EndReplacement') {
+      if (!running || (command.node !== null && command.node !== running.node)) return accept();
+      return accept({ type: 'ReplacementEnded', node: running.node, at: command.at });
     }
+    if (running === null) return accept({ type: 'ReplacementBegun', ...replacementFields(command) });
+    if (running.node !== command.node) return refuse('another-replacement');
+    // A repeated request continues the replacement, and may change `withoutDrain`.
+    const { withoutDrain, at } = command;
+    if (running.withoutDrain === withoutDrain) return accept();
+    return accept({ type: 'ReplacementBegun', ...running, withoutDrain, at });
   },
 
   evolve: (_, event) => (event.type === 'ReplacementBegun' ? replacementFields(event) : null),
 };
-
-/** A repeated request continues the replacement, and may change `withoutDrain`. */
-function begin(
-  command: Extract<ReplacementCommand, { type: 'BeginReplacement' }>,
-  running: Replacement | null,
-): Decision<ReplacementEvent, ReplacementRefusal> {
-  if (running === null) return accept({ type: 'ReplacementBegun', ...replacementFields(command) });
-  if (running.node !== command.node) return refuse('another-replacement');
-  const { withoutDrain, at } = command;
-  if (running.withoutDrain === withoutDrain) return accept();
-  return accept({ type: 'ReplacementBegun', ...running, withoutDrain, at });
-}
 
 function replacementFields({ node, name, role, voters, known, withoutDrain, at }: Replacement): Replacement {
   return { node, name, role, voters, known, withoutDrain: withoutDrain ?? null, at };

@@ -12,7 +12,7 @@
  * the exception: any attendee can forward a meeting, with added text, under its organiser's From address.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 
@@ -119,9 +119,13 @@ export const isRewrittenSender = (address: string): boolean => /^(?:srs[01][=+-]
 const isSame = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
 
 /** Bounce addresses often have a host name of their own: `bounces.example.org`. */
-function isInLocalDomain(address: string, users: LocalUsers): boolean {
-  const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
-  return labels.some((_, index) => users.isOurs(`x@${labels.slice(index).join('.')}`));
+const isInLocalDomain = (address: string, users: LocalUsers): boolean =>
+  inParentDomains(address).some((item) => users.isOurs(item));
+
+/** A placeholder address in the domain of `address` and in each of its parent domains, innermost first. */
+function inParentDomains(address: string): string[] {
+  const labels = domainOf(address).split('.');
+  return labels.map((_, index) => `x@${labels.slice(index).join('.')}`);
 }
 
 /**
@@ -145,18 +149,12 @@ export function organisationOfMail(
   mailFrom: string | null,
   organisationOf: (address: string) => string | null,
 ): string | null {
-  const organisationOfDomain = (address: string): string | null => {
-    const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
-    for (const [index] of labels.entries()) {
-      const found = organisationOf(`x@${labels.slice(index).join('.')}`);
+  const candidates = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
+  for (const address of candidates.filter((item) => item !== null)) {
+    for (const placeholder of inParentDomains(address)) {
+      const found = organisationOf(placeholder);
       if (found !== null) return found;
     }
-    return null;
-  };
-  const candidates = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
-  for (const address of candidates) {
-    const found = address === null ? null : organisationOfDomain(address);
-    if (found !== null) return found;
   }
   return null;
 }

@@ -7,7 +7,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
@@ -24,7 +24,7 @@ import type {
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { type Author, wasForwarded } from './author.ts';
-import { isBounce } from './author-claim.ts';
+import { addressesIn, isBounce } from './author-claim.ts';
 import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
 import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
@@ -213,10 +213,5 @@ const clientFacts = (keys: ClientKeys): ClientFacts => ({
 
 /** All addresses in To and Cc. To be safe, a field that cannot be parsed makes nobody visible. */
 export function visibleRecipients(header: Header): Set<string> {
-  const visible = new Set<string>();
-  for (const field of [...fieldsNamed(header, 'to'), ...fieldsNamed(header, 'cc')]) {
-    const list = addressListIn(field);
-    if (list.ok) for (const { address } of list.mailboxes) visible.add(addressKey(address.text));
-  }
-  return visible;
+  return new Set(addressesIn(header, ['to', 'cc']).map(addressKey));
 }

@@ -98,19 +98,21 @@ function collectProblems(c: Condition, check: Check, path = '', depth = 0): Cond
   return (check(definition, operand) ?? []).map((message) => ({ path, message }));
 }
 
+/** Every single condition at any depth, in order. */
+export function singleConditionsIn(c: Condition): SingleCondition[] {
+  if ('all' in c) return c.all.flatMap(singleConditionsIn);
+  if ('any' in c) return c.any.flatMap(singleConditionsIn);
+  return 'not' in c ? singleConditionsIn(c.not) : [c];
+}
+
 /** The lowest event schema version that supports every kind in the condition. */
 export function schemaOfCondition(c: Condition): number {
-  if ('all' in c) return Math.max(1, ...c.all.map(schemaOfCondition));
-  if ('any' in c) return Math.max(1, ...c.any.map(schemaOfCondition));
-  if ('not' in c) return schemaOfCondition(c.not);
-  const { definition, operand } = definitionOf(c);
-  return definition.sinceOf?.(operand) ?? definition.since;
+  return singleConditionsIn(c)
+    .map(definitionOf)
+    .map(({ definition, operand }) => definition.sinceOf?.(operand) ?? definition.since)
+    .reduce((highest, since) => Math.max(highest, since), 1);
 }
 
 /** The subject commands that a condition refers to. */
-export function commandsIn(c: Condition): string[] {
-  if ('all' in c) return c.all.flatMap(commandsIn);
-  if ('any' in c) return c.any.flatMap(commandsIn);
-  if ('not' in c) return commandsIn(c.not);
-  return 'command' in c ? [c.command] : [];
-}
+export const commandsIn = (c: Condition): string[] =>
+  singleConditionsIn(c).flatMap((single) => ('command' in single ? [single.command] : []));

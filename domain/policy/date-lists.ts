@@ -2,8 +2,10 @@
  * Named lists of dates in a rule set, such as public holidays. An entry is a date (`2026-12-25`), a range (`2026-12-24
  * to 2027-01-06`) or a yearly date (`12-25`).
  */
+
 import { z } from 'zod';
 import { isDate } from './local-time.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
 const ENTRIES_MAX = 2000; // Enough for a century of holidays.
 
@@ -29,7 +31,7 @@ function dayProblem(written: string): string | null {
 
 const FORMS = 'use 2026-12-25, 12-25 for every year, or 2026-12-24 to 2027-01-06';
 
-export const namedDayProblems = (days: NamedDays): { readonly path: string; readonly message: string }[] =>
+export const namedDayProblems = (days: NamedDays): RuleSetProblem[] =>
   Object.entries(days).flatMap(([name, written]) =>
     written.flatMap((day, i) => {
       const message = dayProblem(day);

@@ -5,7 +5,7 @@
  * A record contains subjects, attachment names and directory data, so it is stored encrypted (node/storage/decisions/).
  * It never contains a message body.
  */
-import type { Condition } from './condition.ts';
+import { singleConditionsIn } from './condition.ts';
 import { type DecisionView, decide, type RuleSetFor } from './decide.ts';
 import type { RecipientPlan } from './plan.ts';
 import { parseFacts, recordingFacts, serialiseFacts } from './recorded-facts.ts';
@@ -57,12 +57,6 @@ function withLowerCaseHeaders(view: DecisionView): DecisionView {
 
 /** The header fields that the rules test, in lower case. */
 export function referencedFields({ rules }: RuleSet): Set<string> {
-  return new Set(rules.flatMap(({ when }) => fieldsIn(when)).map((name) => name.toLowerCase()));
-}
-
-function fieldsIn(condition: Condition): string[] {
-  if ('all' in condition) return condition.all.flatMap(fieldsIn);
-  if ('any' in condition) return condition.any.flatMap(fieldsIn);
-  if ('not' in condition) return fieldsIn(condition.not);
-  return 'header' in condition ? [condition.header.name] : [];
+  const conditions = rules.flatMap(({ when }) => singleConditionsIn(when));
+  return new Set(conditions.flatMap((c) => ('header' in c ? [c.header.name.toLowerCase()] : [])));
 }

@@ -18,7 +18,7 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSet
   const problems = new Map<string, RuleSetProblem>();
   for (const direction of DIRECTIONS)
     for (const start of targets) {
-      const hops = loopFrom(start, direction, { rules, lists, placesFor: indexesFor });
+      const hops = loopFrom(start, direction, { rules, lists, indexesFor });
       const last = hops.at(-1);
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
@@ -36,18 +36,14 @@ interface Hop {
 interface IndexedRules {
   readonly rules: readonly Rule[];
   readonly lists: NamedLists;
-  readonly placesFor: (address: string) => number[];
+  readonly indexesFor: (address: string) => number[];
 }
 
 /**
  * Follows the redirections that apply to every message. Returns the hops if they lead back to `start`, and otherwise an
  * empty list.
  */
-function loopFrom(
-  start: string,
-  direction: Direction,
-  { rules, lists, placesFor: indexesFor }: IndexedRules,
-): Hop[] {
+function loopFrom(start: string, direction: Direction, { rules, lists, indexesFor }: IndexedRules): Hop[] {
   const hops: Hop[] = [];
   const seen = new Set<string>();
   for (let address = start; !seen.has(address); ) {

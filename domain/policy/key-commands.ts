@@ -2,8 +2,10 @@
  * The built-in subject commands `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}`, which attach the sender's
  * keys and certificates. A rule set can rename them in its own commands (docs/guides/rules.md).
  */
+
 import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { SignMethod } from './facts.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 import { typoTarget } from './subject-commands.ts';
 
 const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
@@ -34,9 +36,7 @@ export function effectiveCommands(configured: WrittenCommands): Record<string, r
 }
 
 /** Warns about words that cannot be written in braces, and about words that trigger two commands. */
-export function commandWarnings(
-  configured: WrittenCommands,
-): { readonly path: string; readonly message: string }[] {
+export function commandWarnings(configured: WrittenCommands): RuleSetProblem[] {
   const commandByWord = new Map<string, string>();
   return Object.entries(configured).flatMap(([command, words]) =>
     [words].flat().flatMap((written) => {

@@ -73,11 +73,7 @@ const subjectContains: ConditionDefinition<string> = {
   // For compatibility, `*` is a literal character here. In a list it is a wildcard.
   test: (operand, { lists }) => {
     const [name] = splitPatterns(operand, 'part', lists).names;
-    if (name !== undefined) {
-      const matches = lists.matcher(name, 'part');
-      return (mail) => matches(mail.subject);
-    }
-    const matches = compilePart(operand);
+    const matches = name === undefined ? compilePart(operand) : lists.matcher(name, 'part');
     return (mail) => matches(mail.subject);
   },
   sees: ({ subject }) => subject,

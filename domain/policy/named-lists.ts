@@ -4,10 +4,12 @@
  * An address cannot contain a colon in that position, so the syntax does not conflict with any address pattern. A text
  * could be `list:NAME` literally, so in text conditions it refers to a list only if the rule set has a `lists` key.
  */
+
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
 const ENTRIES_MAX = 50_000; // About as many short addresses as fit into a rule set.
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/;
@@ -164,7 +166,7 @@ const warningsAbout = (name: string, entries: readonly string[]): string[] =>
         .map((problem) => `list '${name}': ${problem}`);
 
 /** Reports invalid entries, each with its path. */
-export function listProblems(written: WrittenLists): { readonly path: string; readonly message: string }[] {
+export function listProblems(written: WrittenLists): RuleSetProblem[] {
   return Object.entries(written).flatMap(([name, entries]) =>
     entries.flatMap((entry, i) => {
       const message = isRegExp(entry) ? regExpProblem(entry) : nestedProblem(entry);

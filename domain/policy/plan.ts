@@ -3,7 +3,7 @@
  * none is sent. Pure.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, isMoved, type Pass } from './actions.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
@@ -311,7 +311,7 @@ function chooseSignature(
 
 /** Names both candidates, because the author's keys are not looked up until they are needed. */
 function signerNames(author: string, signAs: DomainSigns | undefined): string {
-  const domain = author.slice(author.lastIndexOf('@') + 1);
+  const domain = domainOf(author);
   if (signAs === undefined) return author;
   return signAs === 'domain' ? domain : `${author} / ${domain}`;
 }

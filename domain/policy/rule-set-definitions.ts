@@ -1,7 +1,7 @@
 /** The named definitions in a rule set that conditions refer to: subject commands, lists and date lists. */
 import { z } from 'zod';
 import { type NamedDays, namedDayProblems, namedDaysSchema } from './date-lists.ts';
-import { commandWarnings, effectiveCommands } from './key-commands.ts';
+import { effectiveCommands } from './key-commands.ts';
 import { listProblems, listsSchema, type NamedLists, namedLists } from './named-lists.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
@@ -45,6 +45,3 @@ export const definitionProblems = ({ lists = {}, days = {} }: WrittenDefinitions
   ...listProblems(lists),
   ...namedDayProblems(days),
 ];
-
-export const definitionWarnings = ({ commands }: WrittenDefinitions): RuleSetProblem[] =>
-  commandWarnings(commands);

@@ -4,12 +4,14 @@
  * A rule is a sequence of passes, each of which produces one copy of the message. This schema defines the storage
  * format of a published rule set (`version`) and the rule language (docs/guides/rules.md).
  */
+
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';
 import { passOrderProblems, passProblems } from './actions.ts';
 import { conditionProblems, conditionWarnings } from './condition.ts';
 import type { DirectoryNames } from './facts.ts';
 import { forwardLoops } from './forward-loops.ts';
+import { commandWarnings } from './key-commands.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
 import { protectionDowngrades } from './protection-downgrades.ts';
 import { type Rule, ruleSchema } from './rule.ts';
@@ -18,7 +20,6 @@ import {
   definitionProblems,
   definitionSchemas,
   definitionsOf,
-  definitionWarnings,
 } from './rule-set-definitions.ts';
 import { type RuleSetProblem, schemaProblems } from './schema-problems.ts';
 import { shadowedRules } from './shadowed-rules.ts';
@@ -96,7 +97,7 @@ export function parseRuleSet(
     ...unencryptedMeetingWarnings(parsed.data.rules, parsed.data.meetingRequests),
     ...(parsed.data.commandsMayUnprotect ? [] : protectionDowngrades(parsed.data.rules)),
   );
-  return { book: parsed.data, doubts: [...definitionWarnings(parsed.data), ...warnings] };
+  return { book: parsed.data, doubts: [...commandWarnings(parsed.data.commands), ...warnings] };
 }
 
 function sizeProblems(ruleSet: RuleSet): RuleSetProblem[] {

@@ -1,6 +1,6 @@
 /** Turns rule set schema errors into messages that describe the mistake rather than the schema. */
 import type { z } from 'zod';
-import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 
 export interface RuleSetProblem {
   /** Path within the rule set, such as `rules.2.passes.0.actions.1`. */
@@ -50,7 +50,3 @@ export function schemaProblems(
 }
 
 const expectsString = (issue: Issue): boolean => issue.code === 'invalid_type' && issue.expected === 'string';
-
-function valueAt(input: unknown, path: readonly Step[]): unknown {
-  return path.reduce((value, step) => (value as Record<Step, unknown> | undefined)?.[step], input);
-}

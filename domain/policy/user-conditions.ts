@@ -1,6 +1,6 @@
 /** The rules' conditions on user attributes and groups, evaluated for one user. Pure. */
 
-import { type Condition, compileCondition, type SingleCondition } from './condition.ts';
+import { compileCondition, type SingleCondition, singleConditionsIn } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import type { MailFacts, PersonFacts, RecipientFacts } from './facts.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -18,11 +18,9 @@ export interface UserCondition {
 export function userConditions(ruleSet: RuleSet, person: PersonFacts): UserCondition[] {
   const definitions = definitionsOf(ruleSet);
   return ruleSet.rules.flatMap(({ name: rule, when }) =>
-    directoryConditionsIn(when).map((condition) => ({
-      rule,
-      condition,
-      answer: evaluate(condition, definitions, person),
-    })),
+    singleConditionsIn(when)
+      .filter((c) => 'group' in c || 'attribute' in c)
+      .map((condition) => ({ rule, condition, answer: evaluate(condition, definitions, person) })),
   );
 }
 
@@ -31,11 +29,4 @@ function evaluate(condition: SingleCondition, definitions: Definitions, person: 
   const matches = compileCondition(condition, definitions)(mail, { person } as RecipientFacts);
   if (person.unknown && (!matches || person.unknown.isOld)) return 'perhaps';
   return matches ? 'always' : 'never';
-}
-
-function directoryConditionsIn(c: Condition): SingleCondition[] {
-  if ('all' in c) return c.all.flatMap(directoryConditionsIn);
-  if ('any' in c) return c.any.flatMap(directoryConditionsIn);
-  if ('not' in c) return directoryConditionsIn(c.not);
-  return 'group' in c || 'attribute' in c ? [c] : [];
 }

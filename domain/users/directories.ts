@@ -6,7 +6,7 @@
  * individual reads.
  */
 import { z } from 'zod';
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import {
   accept,
   type Decider,
@@ -51,7 +51,7 @@ export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 /** A domain matches all its addresses, but not those of its subdomains. */
 export function isPartnerOf({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
-  const domain = key.slice(key.lastIndexOf('@') + 1);
+  const domain = domainOf(key);
   return partners.some((item) =>
     item.includes('@') ? addressKey(item) === key : item.toLowerCase() === domain,
   );

@@ -7,6 +7,7 @@
  */
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { endOfComment, endOfQuoted } from '#domain/formats/mime/parameters.ts';
 import { withoutEnds } from '#domain/formats/mime/text.ts';
 import { type Address, type AddressRefusal, parseMailbox } from './address.ts';
 
@@ -115,13 +116,13 @@ function readPiece(value: string, start: number): Piece | null {
     const c = value[i]!;
     if (c === '(') {
       const end = endOfComment(value, i);
-      if (end === -1) return null;
+      if (end === value.length) return null;
       piece.comment ||= value.slice(i + 1, end);
       piece.bare += '(';
       i = end;
     } else if (c === '"') {
       const end = endOfQuoted(value, i);
-      if (end === -1 || piece.angle !== null) return null;
+      if (end === value.length || piece.angle !== null) return null;
       piece.bare += value.slice(i, end + 1);
       piece.words += value.slice(i + 1, end).replace(/\\(.)/g, '$1');
       i = end;
@@ -169,33 +170,11 @@ function displayName(text: string): string {
     .trim();
 }
 
-/** RFC 5322 §3.2.2: comments nest. */
-function endOfComment(value: string, start: number): number {
-  let depth = 0;
-  for (let i = start; i < value.length; i += 1) {
-    if (value[i] === '\\') i += 1;
-    else if (value[i] === '(') depth += 1;
-    else if (value[i] === ')') {
-      depth -= 1;
-      if (depth === 0) return i;
-    }
-  }
-  return -1;
-}
-
-function endOfQuoted(value: string, start: number): number {
-  for (let i = start + 1; i < value.length; i += 1) {
-    if (value[i] === '\\') i += 1;
-    else if (value[i] === '"') return i;
-  }
-  return -1;
-}
-
 function endOfAngle(value: string, start: number): number {
   for (let i = start + 1; i < value.length; i += 1) {
     if (value[i] === '"') {
       const end = endOfQuoted(value, i);
-      if (end === -1) return -1;
+      if (end === value.length) return -1;
       i = end;
     } else if (value[i] === '<') return -1;
     else if (value[i] === '>') return i;

@@ -141,7 +141,8 @@ function splitParts(text: string): { list: string[]; malformed: boolean } {
   return { list, malformed };
 }
 
-function endOfQuoted(text: string, start: number): number {
+/** The position of the closing quote, or the length of the text if there is none. */
+export function endOfQuoted(text: string, start: number): number {
   for (let i = start + 1; i < text.length; i += 1) {
     if (text[i] === '\\') i += 1;
     else if (text[i] === '"') return i;
@@ -149,7 +150,8 @@ function endOfQuoted(text: string, start: number): number {
   return text.length;
 }
 
-function endOfComment(text: string, start: number): number {
+/** Like `endOfQuoted`, for a comment. Comments nest (RFC 5322 §3.2.2). */
+export function endOfComment(text: string, start: number): number {
   let depth = 0;
   for (let i = start; i < text.length; i += 1) {
     if (text[i] === '\\') i += 1;

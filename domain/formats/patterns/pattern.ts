@@ -1,11 +1,12 @@
 /** Matchers for the address and text patterns of rules: exact, wildcard, domain, subdomains and regular expression. */
+import { domainOf } from '#domain/formats/address/address.ts';
 import { comparable } from '#domain/kernel/text/comparable.ts';
 import { addressPatterns } from './address-pattern.ts';
 import { compileRegExp } from './regexp-pattern.ts';
 
 export type Matcher = (value: string) => boolean;
 
-/** Compiles patterns that `readRuleBook` accepted; the value matches when any of them does. Case is ignored. */
+/** Compiles patterns that `parseRuleSet` accepted; the value matches when any of them does. Case is ignored. */
 export function compilePatterns(patterns: string | readonly string[], kind: 'address' | 'text'): Matcher {
   return kind === 'address' ? compileAddresses(patterns) : compileTexts([patterns].flat());
 }
@@ -132,10 +133,6 @@ function compileTextRegExp(pattern: string): Matcher | null {
 function domainMatcher(domain: string): Matcher {
   const matches = wildcard(domain);
   return (value) => matches(domainOf(value));
-}
-
-function domainOf(address: string): string {
-  return address.slice(address.lastIndexOf('@') + 1);
 }
 
 const STAR = 0x2a;

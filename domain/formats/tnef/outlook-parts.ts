@@ -195,14 +195,8 @@ function messagePart(
     mixed([alternative([parts.plain, parts.rich, parts.calendar], settings), ...parts.files], settings);
   const fields = Buffer.concat([
     ...personField('From', author.name, author.address ?? ''),
-    ...peopleField(
-      'To',
-      people.filter(({ role }) => role === 'to'),
-    ),
-    ...peopleField(
-      'Cc',
-      people.filter(({ role }) => role === 'cc'),
-    ),
+    ...peopleField('To', 'to', people),
+    ...peopleField('Cc', 'cc', people),
     textField('Subject', cleanLine(message.subject)),
     ...(sentMs === null ? [] : [structuredField('Date', dateText(sentMs))]),
     ...(/^<[\x21-\x7e]{1,500}>$/.test(messageId) ? [structuredField('Message-ID', messageId)] : []),
@@ -222,7 +216,8 @@ function messagePart(
   };
 }
 
-function peopleField(name: string, people: readonly OutlookPerson[]): Uint8Array[] {
+function peopleField(name: string, role: OutlookPerson['role'], all: readonly OutlookPerson[]): Uint8Array[] {
+  const people = all.filter((person) => person.role === role);
   return people.length === 0 ? [] : [addressesField(name, people)];
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
-import { type RtfOrigin, RtfReader, type RtfStyle, type RtfWriter } from './rtf-reader.ts';
+import { RtfReader, type RtfStyle, type RtfWriter } from './rtf-reader.ts';
 
 export interface RtfBody {
   readonly kind: 'html' | 'text';
@@ -28,7 +28,8 @@ export function readRtfBody(rtf: Buffer): RtfBody {
   return { kind, text: writer.end(), hasPictures: origin === 'rich' && reader.hasPictures };
 }
 
-function originOf(rtf: Buffer): RtfOrigin {
+/** The format of the text before it was converted to RTF. */
+function originOf(rtf: Buffer): 'html' | 'text' | 'rich' {
   const found = /\\from(html|text)/.exec(rtf.toString('latin1', 0, HEADER_OCTETS))?.[1];
   return found === 'html' || found === 'text' ? found : 'rich';
 }

@@ -29,12 +29,11 @@ interface State {
   substitute: number;
   /** Content that only RTF readers show (\htmlrtf). */
   forRtfOnly: boolean;
-  look: RtfStyle;
+  style: RtfStyle;
 }
 
 export interface RtfWriter {
-  /** `isMarkup` is true for the author's original HTML, taken from an encapsulated tag. */
-  text(text: string, style: RtfStyle, isMarkup: boolean): void;
+  text(text: string, style: RtfStyle): void;
   /** A structural control word: par, line, tab, cell or row. */
   mark(word: string): void;
   /** Called with a link's URL, before its text. */
@@ -63,18 +62,14 @@ const SKIPPED = new Set([
   ...['footerr', 'footerf', 'footnote', 'filetbl', 'mhtmltag', 'private', 'xe', 'tc', 'comment'],
 ]);
 
-/** The format of the text before it was converted to RTF. */
-export type RtfOrigin = 'html' | 'text' | 'rich';
-
 export class RtfReader {
   readonly colours: (string | null)[] = [];
-  origin: RtfOrigin = 'rich';
   /** The text has embedded pictures or objects, which are not read. */
   hasPictures = false;
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
   readonly #outer: State[] = [];
-  #state: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, look: PLAIN };
+  #state: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, style: PLAIN };
   #codePage = WESTERN;
   /** The octets of the current run. They are decoded together, because a character may span several. */
   #octets: Buffer[] = [];
@@ -178,10 +173,8 @@ export class RtfReader {
   #takeFormat(word: string, parameter: number | null): void {
     const state = this.#state;
     const isOn = parameter !== 0;
-    const { look: style } = state;
-    if (word === 'fromhtml') this.origin = 'html';
-    else if (word === 'fromtext') this.origin = 'text';
-    else if (word === 'ansicpg') this.#codePage = parameter ?? WESTERN;
+    const { style } = state;
+    if (word === 'ansicpg') this.#codePage = parameter ?? WESTERN;
     else if (word === 'uc') state.substitute = Math.max(0, parameter ?? 1);
     else if (word === 'htmlrtf') state.forRtfOnly = isOn;
     else if (word === 'f') state.font = parameter ?? -1;
@@ -189,14 +182,14 @@ export class RtfReader {
     else if (word === 'red') this.#rgb = [parameter ?? 0, this.#rgb[1]!, this.#rgb[2]!, 1];
     else if (word === 'green') this.#rgb = [this.#rgb[0]!, parameter ?? 0, this.#rgb[2]!, 1];
     else if (word === 'blue') this.#rgb = [this.#rgb[0]!, this.#rgb[1]!, parameter ?? 0, 1];
-    else if (word === 'plain') state.look = PLAIN;
-    else if (word === 'b') state.look = { ...style, bold: isOn };
-    else if (word === 'i') state.look = { ...style, italic: isOn };
-    else if (word === 'ul') state.look = { ...style, underline: isOn };
-    else if (word === 'ulnone') state.look = { ...style, underline: false };
-    else if (word === 'strike') state.look = { ...style, struck: isOn };
-    else if (word === 'fs') state.look = { ...style, size: parameter ?? 0 };
-    else if (word === 'cf') state.look = { ...style, colour: parameter ?? 0 };
+    else if (word === 'plain') state.style = PLAIN;
+    else if (word === 'b') state.style = { ...style, bold: isOn };
+    else if (word === 'i') state.style = { ...style, italic: isOn };
+    else if (word === 'ul') state.style = { ...style, underline: isOn };
+    else if (word === 'ulnone') state.style = { ...style, underline: false };
+    else if (word === 'strike') state.style = { ...style, struck: isOn };
+    else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
+    else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
     else if (CHARACTERS[word] !== undefined) this.#write(CHARACTERS[word]);
     else if (MARKS.has(word) && this.#isVisible()) this.#mark(word);
   }
@@ -242,7 +235,7 @@ export class RtfReader {
 
   #write(text: string): void {
     if (this.#state.destination === 'field') this.#field += text;
-    else if (this.#isVisible()) this.#writer.text(text, this.#state.look, this.#state.destination === 'html');
+    else if (this.#isVisible()) this.#writer.text(text, this.#state.style);
   }
 
   /** Each colour ends with a semicolon; the first one is often empty. */

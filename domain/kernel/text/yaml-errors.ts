@@ -46,6 +46,11 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
   return `${expected}, not ${formatValue(value)}`;
 }
 
+/** The value at an issue's path, or undefined if it is missing. */
+export function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((value, step) => (value as Record<PropertyKey, unknown> | undefined)?.[step], input);
+}
+
 function formatValue(value: unknown): string {
   if (Array.isArray(value)) return 'a list';
   return typeof value === 'object' && value !== null ? 'a mapping' : `'${String(value)}'`;

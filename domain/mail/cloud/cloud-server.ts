@@ -5,14 +5,7 @@
  * Stream `cloud-server/<name>`. Returning mail can be enabled only after a test with a null sender has succeeded. The
  * cloud accepts such messages on the certificate alone, so a wrong certificate would lose every bounce.
  */
-import {
-  accept,
-  type Decider,
-  type Decision,
-  type Instant,
-  refuse,
-  type Timed,
-} from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, routeKey } from './cloud-settings.ts';
 
 export const cloudServerStream = (name: string): string => `cloud-server/${name}`;
@@ -139,8 +132,15 @@ export const cloudServerDecider: Decider<
     }
     if (state.status !== 'here') return refuse('unknown');
     switch (command.type) {
-      case 'ChangeCloudServer':
-        return changed(command.settings, state, at);
+      case 'ChangeCloudServer': {
+        const read = cloudSettingsSchema.safeParse(command.settings);
+        if (!read.success || read.data.kind !== state.settings.kind) return refuse('malformed');
+        const settings = read.data;
+        if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
+        if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
+        const problem = state.returns ? returnBlocker({ ...state, settings }) : null;
+        return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
+      }
       case 'ChangeCloudWord': {
         const { use } = command;
         // A third token would invalidate one that the cloud rules may still use.
@@ -210,20 +210,6 @@ export const cloudServerDecider: Decider<
     }
   },
 };
-
-function changed(
-  wanted: CloudSettings,
-  state: KnownCloudServer,
-  at: Instant,
-): Decision<CloudServerEvent, CloudServerRefusal> {
-  const read = cloudSettingsSchema.safeParse(wanted);
-  if (!read.success || read.data.kind !== state.settings.kind) return refuse('malformed');
-  const settings = read.data;
-  if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
-  if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
-  const problem = state.returns ? returnBlocker({ ...state, settings }) : null;
-  return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
-}
 
 /** Why mail cannot be returned to the server yet, or null if it can. */
 export function returnBlocker({

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { dnsChecksSchema } from './receive-limits.ts';
 
 const RULES_MAX = 500;
@@ -152,8 +152,4 @@ function patternProblems({ senders = {}, recipients = {}, received = {} }: Conne
     }),
     ...problemsAt('received.forbidden', regExpProblems(received.forbidden ?? [])),
   ];
-}
-
-function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {
-  return path.reduce((value, step) => (value as Record<PropertyKey, unknown> | undefined)?.[step], input);
 }

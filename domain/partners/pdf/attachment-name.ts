@@ -4,6 +4,7 @@
  * Path syntax (slashes, colons, `..`), bidirectional controls that could hide the extension, and non-characters are
  * replaced or removed. Everything else is kept, in any script.
  */
+import { Buffer } from 'node:buffer';
 
 /** File systems allow 255 bytes, and a PDF reader may add a folder and a number. */
 const NAME_BYTES_MAX = 180;
@@ -58,23 +59,13 @@ function partsOf(name: string): { stem: string; ending: string } {
 
 function truncate(name: string): string {
   const { stem, ending } = partsOf(name);
-  let room = NAME_BYTES_MAX - byteLength(ending);
-  if (byteLength(stem) <= room) return name;
+  let room = NAME_BYTES_MAX - Buffer.byteLength(ending);
+  if (Buffer.byteLength(stem) <= room) return name;
   let kept = '';
   for (const character of stem) {
-    room -= byteLength(character);
+    room -= Buffer.byteLength(character);
     if (room < 0) break;
     kept += character;
   }
   return `${kept.trimEnd()}${ending}`;
-}
-
-/** In UTF-8. */
-function byteLength(text: string): number {
-  let count = 0;
-  for (const character of text) {
-    const codePoint = character.codePointAt(0)!;
-    count += codePoint < 0x80 ? 1 : codePoint < 0x800 ? 2 : codePoint < 0x10000 ? 3 : 4;
-  }
-  return count;
 }

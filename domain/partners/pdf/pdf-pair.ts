@@ -8,14 +8,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import {
-  accept,
-  type Decider,
-  type Decision,
-  type Instant,
-  refuse,
-  type Timed,
-} from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -124,8 +117,16 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
   },
 
   decide(command, pair) {
-    if (command.type === 'MakePdfPassword' || command.type === 'SetPdfPassword')
-      return decideSet(command, pair);
+    if (command.type === 'MakePdfPassword' || command.type === 'SetPdfPassword') {
+      const { sender, recipient, origin, secret, expiresAt, spoolId, at } = command;
+      // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
+      if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
+      if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
+        return refuse('another-pair');
+      if (expiresAt !== null && expiresAt <= at) return refuse('expired');
+      if (command.type === 'MakePdfPassword' && currentPassword(pair, at)) return accept();
+      return accept({ type: PDF_PASSWORD_EVENT, sender, recipient, origin, secret, expiresAt, spoolId, at });
+    }
     if (pair.version === 0) return refuse('unknown');
     const { at } = command;
     switch (command.type) {
@@ -135,7 +136,7 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
         if (pair.passwords.at(-1)?.until !== null) return accept();
         return accept({ type: 'PdfPasswordVoided', by: command.by, at });
       case 'ShowPdfPassword':
-        if (!hasPassword(pair, command.password)) return refuse('no-password');
+        if (!pair.passwords.some(({ version }) => version === command.password)) return refuse('no-password');
         return accept({ type: 'PdfPasswordShown', password: command.password, at });
       case 'RecordPdfHandOver': {
         const password = pair.passwords.find((p) => p.version === command.password);
@@ -204,23 +205,6 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
     }
   },
 };
-
-const hasPassword = (pair: PdfPair, version: number): boolean =>
-  pair.passwords.some((password) => password.version === version);
-
-function decideSet(
-  command: PdfPairCommand & { type: 'MakePdfPassword' | 'SetPdfPassword' },
-  pair: PdfPair,
-): Decision<PdfPairEvent, PdfPairRefusal> {
-  const { sender, recipient, origin, secret, expiresAt, spoolId, at } = command;
-  // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
-  if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
-  if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
-    return refuse('another-pair');
-  if (expiresAt !== null && expiresAt <= at) return refuse('expired');
-  if (command.type === 'MakePdfPassword' && currentPassword(pair, at)) return accept();
-  return accept({ type: PDF_PASSWORD_EVENT, sender, recipient, origin, secret, expiresAt, spoolId, at });
-}
 
 function ended(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {
   return passwords.map((password) => (password.until === null ? { ...password, until: at } : password));

@@ -8,14 +8,7 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import {
-  accept,
-  type Decider,
-  type Decision,
-  type Instant,
-  refuse,
-  type Timed,
-} from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PasswordLock } from './password-lock.ts';
@@ -197,7 +190,33 @@ export const webmailAccountDecider: Decider<
         return accept({ type: 'WebmailChangeTold', change: command.change, at });
     }
     if (account.status !== 'open') return refuse('unknown');
-    return decideOpen(command, account);
+    switch (command.type) {
+      case 'ResetWebmailPassword':
+        return accept(resetOf(command));
+      case 'NoteWebmailPassword':
+        if (account.password !== command.password) return accept();
+        return accept({ type: 'WebmailPasswordChosen', at });
+      case 'RecordWebmailHandOver':
+        if (account.handedOver || account.password !== command.password) return accept();
+        return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
+      case 'RemindWebmailPartner':
+        // The number deduplicates concurrent reminders from two gateways.
+        if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
+        return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
+      case 'SetWebmailLanguage':
+        if (account.language === command.language) return accept();
+        return accept({ type: 'WebmailLanguageSet', language: command.language, at });
+      case 'RemoveWebmailSecondStep':
+        // A partner who has never signed in has no second factor.
+        if (account.invitedUntil !== null) return accept();
+        return accept({ type: 'WebmailSecondStepRemoved', at });
+      case 'CloseWebmailAccount':
+        return accept({ type: 'WebmailAccountClosed', by: command.by, at });
+      case 'ExpireWebmailInvitation':
+        if (account.invitedUntil === null) return accept();
+        if (at < account.invitedUntil) return refuse('not-yet');
+        return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
+    }
   },
 
   evolve(before, event) {
@@ -262,51 +281,6 @@ export const webmailAccountDecider: Decider<
     }
   },
 };
-
-type OpenAccountCommand = Exclude<
-  WebmailAccountCommand,
-  {
-    readonly type:
-      | 'OpenWebmailAccount'
-      | 'ReopenWebmailAccount'
-      | 'RecordWebmailChangeTold'
-      | 'EraseWebmailAccount';
-  }
->;
-
-function decideOpen(
-  command: OpenAccountCommand,
-  account: WebmailAccount,
-): Decision<WebmailAccountEvent, WebmailAccountRefusal> {
-  const { at } = command;
-  switch (command.type) {
-    case 'ResetWebmailPassword':
-      return accept(resetOf(command));
-    case 'NoteWebmailPassword':
-      if (account.password !== command.password) return accept();
-      return accept({ type: 'WebmailPasswordChosen', at });
-    case 'RecordWebmailHandOver':
-      if (account.handedOver || account.password !== command.password) return accept();
-      return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
-    case 'RemindWebmailPartner':
-      // The number deduplicates concurrent reminders from two gateways.
-      if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
-      return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
-    case 'SetWebmailLanguage':
-      if (account.language === command.language) return accept();
-      return accept({ type: 'WebmailLanguageSet', language: command.language, at });
-    case 'RemoveWebmailSecondStep':
-      // A partner who has never signed in has no second factor.
-      if (account.invitedUntil !== null) return accept();
-      return accept({ type: 'WebmailSecondStepRemoved', at });
-    case 'CloseWebmailAccount':
-      return accept({ type: 'WebmailAccountClosed', by: command.by, at });
-    case 'ExpireWebmailInvitation':
-      if (account.invitedUntil === null) return accept();
-      if (at < account.invitedUntil) return refuse('not-yet');
-      return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
-  }
-}
 
 function resetOf(command: ResetPassword & { readonly at: Instant }): WebmailAccountEvent {
   const { password, lock, spoolId, sender, by, at } = command;

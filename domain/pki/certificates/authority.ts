@@ -197,7 +197,7 @@ export const countRevoked = (authority: Authority): number =>
   authority.status === 'absent' ? 0 : revokedEntries(authority.revoked).length;
 
 /** In the order of revocation. */
-function revokedEntries(list: RevokedList): RevokedSerial[] {
+export function revokedEntries(list: RevokedList): RevokedSerial[] {
   const entries: RevokedSerial[] = [];
   for (let rest = list; rest; rest = rest.before) entries.push(rest.line);
   return entries.reverse();

@@ -3,6 +3,7 @@
  *
  * Stream `external-issuers`. Users without an external issuer get certificates from our own CA.
  */
+import { domainOf } from '#domain/formats/address/address.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { ALL_DOMAINS } from './certificate-profile.ts';
 
@@ -101,7 +102,7 @@ function issuerOf({ domain, protocol, url, user, trust, account, identity }: Ext
 
 /** The external issuer for this address, or null for our own CA. */
 export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
-  const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+  const domain = domainOf(address).toLowerCase();
   const issuerFor = (name: string) => issuers.find((item) => item.domain === name);
   return issuerFor(domain) ?? issuerFor(ALL_DOMAINS) ?? null;
 }

@@ -27,7 +27,7 @@ export type TimeStampEvent = Timed<
   ({ type: 'TimeStampServerSet' } & TimeStampServer) | { type: 'TimeStampServerRemoved'; url: string }
 >;
 
-export type TimeStampRefusal = 'unknown' | 'malformed' | 'too-many';
+type Refusal = 'unknown' | 'malformed' | 'too-many';
 
 export interface TimeStampServers {
   readonly servers: readonly TimeStampServer[];
@@ -39,37 +39,36 @@ export interface TimeStampServers {
 const SERVERS_MAX = 5;
 const TRUSTED_MAX = 10;
 
-export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, TimeStampRefusal> =
-  {
-    zero: { servers: [], version: 0 },
-    schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
+export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, Refusal> = {
+  zero: { servers: [], version: 0 },
+  schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
 
-    decide(command, { servers }) {
-      const known = servers.find((server) => server.url === command.url);
-      if (command.type === 'RemoveTimeStampServer') {
-        if (!known) return refuse('unknown');
-        return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
-      }
-      const { url, user, policy, trusted, at } = command;
-      if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
-        return refuse('malformed');
-      }
-      if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
-      if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
-      const server: TimeStampServer = { url, user, policy, trusted };
-      if (JSON.stringify(known) === JSON.stringify(server)) return accept();
-      return accept({ type: 'TimeStampServerSet', ...server, at });
-    },
+  decide(command, { servers }) {
+    const known = servers.find((server) => server.url === command.url);
+    if (command.type === 'RemoveTimeStampServer') {
+      if (!known) return refuse('unknown');
+      return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
+    }
+    const { url, user, policy, trusted, at } = command;
+    if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
+      return refuse('malformed');
+    }
+    if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
+    if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
+    const server: TimeStampServer = { url, user, policy, trusted };
+    if (JSON.stringify(known) === JSON.stringify(server)) return accept();
+    return accept({ type: 'TimeStampServerSet', ...server, at });
+  },
 
-    evolve(before, event) {
-      const version = before.version + 1;
-      const { servers } = before;
-      if (event.type === 'TimeStampServerRemoved') {
-        return { version, servers: servers.filter(({ url }) => url !== event.url) };
-      }
-      const { url, user, policy, trusted } = event;
-      const server: TimeStampServer = { url, user, policy, trusted };
-      const at = servers.findIndex((item) => item.url === url);
-      return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
-    },
-  };
+  evolve(before, event) {
+    const version = before.version + 1;
+    const { servers } = before;
+    if (event.type === 'TimeStampServerRemoved') {
+      return { version, servers: servers.filter(({ url }) => url !== event.url) };
+    }
+    const { url, user, policy, trusted } = event;
+    const server: TimeStampServer = { url, user, policy, trusted };
+    const at = servers.findIndex((item) => item.url === url);
+    return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
+  },
+};

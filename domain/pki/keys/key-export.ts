@@ -4,23 +4,20 @@
  *
  * Stream `key-export/<keyId>`. Every export is an event, including repeated ones.
  */
-import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
 export const exportStream = (keyId: string): string => `key-export/${keyId}`;
 
-interface ExportFacts {
-  readonly keyId: string;
-  /** Hex SHA-256 of the certificate exported with the key. */
-  readonly certificate: string;
-  readonly at: Instant;
-}
-type RevocationFacts = Pick<ExportFacts, 'keyId' | 'at'>;
-export type ExportCommand =
-  | ({ readonly type: 'RecordKeyExport' } & ExportFacts)
-  | ({ readonly type: 'RecordRevocationExport' } & RevocationFacts);
-export type ExportEvent =
-  | ({ readonly type: 'PrivateKeyExported' } & ExportFacts)
-  | ({ readonly type: 'RevocationExported' } & RevocationFacts);
+export type ExportCommand = Timed<
+  /** `certificate` is the hex SHA-256 of the certificate exported with the key. */
+  | { type: 'RecordKeyExport'; keyId: string; certificate: string }
+  | { type: 'RecordRevocationExport'; keyId: string }
+>;
+
+export type ExportEvent = Timed<
+  | { type: 'PrivateKeyExported'; keyId: string; certificate: string }
+  | { type: 'RevocationExported'; keyId: string }
+>;
 
 /** The state is the number of exports. */
 export const exportDecider: Decider<ExportCommand, ExportEvent, number> = {
