@@ -118,37 +118,45 @@ async function checkEnds(db: LevelDatabase, state: LogState, last: Position): Pr
   return checkBack(db, state);
 }
 
+/** The walk continues past a damaged event, because an earlier one may be damaged too. */
 async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let expected = state.position;
-  let hash = state.hash;
+  let hash: Uint8Array | null = state.hash; // Null if the following event is missing or damaged.
   let bytes = 0;
-  // The walk runs backwards, so with several damaged events it reports the newest.
+  let damage: Damage | null = null;
   while (expected > 0n && bytes < UNFLUSHED_BYTES) {
-    const entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, true);
+    let entries: [Buffer, Buffer][];
+    try {
+      entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, true);
+    } catch (error) {
+      if (damage) return damage; // A log that is known to be damaged still opens.
+      throw error;
+    }
     if (entries.length === 0) return { position: 1n, reason: `events 1 to ${expected} are missing` };
     for (const [key, record] of entries) {
       const position = positionOfEventKey(key);
       if (position !== expected) {
-        const reason = `events ${position + 1n} to ${expected} are missing`;
-        return { position: position + 1n, reason };
+        damage = { position: position + 1n, reason: `events ${position + 1n} to ${expected} are missing` };
+        hash = null;
       }
       try {
-        const event = checkedEvent(record, expected, null);
-        if (Buffer.compare(event.hash, hash) !== 0) {
-          if (expected === state.position)
-            return { position: expected, reason: 'the last event does not match the head' };
-          const reason = `event ${expected + 1n} does not follow the event before it`;
-          return { position: expected + 1n, reason };
-        }
+        const event = checkedEvent(record, position, null);
+        if (hash && Buffer.compare(event.hash, hash) !== 0) damage = brokenLinkAfter(position, state);
         hash = event.prev;
       } catch (error) {
-        return damageOf(error);
+        damage = damageOf(error);
+        hash = null;
       }
       bytes += key.length + record.length;
-      expected -= 1n;
+      expected = position - 1n;
     }
   }
-  return null;
+  return damage;
+}
+
+function brokenLinkAfter(position: Position, head: LogState): Damage {
+  if (position === head.position) return { position, reason: 'the last event does not match the head' };
+  return { position: position + 1n, reason: `event ${position + 1n} does not follow the event before it` };
 }
 
 /** Checks the whole vault: a lost data key loses a subject's data, and a resurrected one undoes an erasure. */

@@ -238,6 +238,19 @@ describe('a scrub', () => {
     assert.deepEqual([lost.position, /indexes/.test(lost.reason)], [21n, true]);
   });
 
+  it('agrees with the check at open on the first of several damaged events', async () => {
+    const garbage = Buffer.alloc(200);
+    for (const newer of ['garbled', 'removed']) {
+      for (const older of ['garbled', 'removed']) {
+        const { position } = await tamper(async (db) => {
+          await (older === 'garbled' ? db.put(eventKey(7n), garbage) : db.del(eventKey(7n)));
+          await (newer === 'garbled' ? db.put(eventKey(22n), garbage) : db.del(eventKey(22n)));
+        });
+        assert.equal(position, 7n, `${older}, then ${newer}`);
+      }
+    }
+  });
+
   it('detects an added or removed vault entry', async () => {
     const { reason } = await tamper((db) => db.put(Buffer.from('vdata-key/x'), Buffer.alloc(80)));
     assert.match(reason, /altered|vault/);
