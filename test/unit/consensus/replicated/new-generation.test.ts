@@ -1,8 +1,7 @@
-/** Diverged histories: that of the new generation continues, and the other's events are kept next to the log. */
+/** A gateway follows a new generation only if its own log is a prefix of the new history. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { formLog } from '#consensus/replicated/form-log.ts';
-import { divergedEvents, divergences, setDivergedAside } from '#consensus/replicated/set-aside.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
 import {
   eventually,
@@ -23,7 +22,6 @@ describe('a gateway that returns from an older generation', () => {
     survivor = await cluster.join();
     for (let i = 0; i < 20; i++) await old.log.append([draft('shared')], { expect: 'any' });
     await eventually('both have it', () => survivor.log.status().localHead === 20n);
-    await old.log.vault.put('data-key/a', Buffer.from('wrapped'));
     await survivor.log.close();
     quorum = new FakeQuorum();
   });
@@ -37,10 +35,8 @@ describe('a gateway that returns from an older generation', () => {
     await cluster.reopen(survivor, { quorum: quorum.client() });
     await survivor.log.append([draft('new'), draft('new'), draft('new')], { expect: 'any' });
   };
-  const aside = (): ReturnType<typeof setDivergedAside> =>
-    setDivergedAside({ folder: old.folder, clusterId: CLUSTER }, cluster.peersOf(old.folder), 2);
 
-  it('keeps its extra events, and follows the new generation', async () => {
+  it('rejects appends if it has extra events', async () => {
     cluster.quorum.reachable = false;
     await recover();
     cluster.quorum.reachable = true;
@@ -52,39 +48,14 @@ describe('a gateway that returns from an older generation', () => {
       /differs from the one|missing, altered/.test(old.log.status().reason),
     );
     assert.equal(old.log.status().writable, false);
-    await old.log.close();
-
-    const found = { generation: 2, first: 21n, last: 22n };
-    assert.deepEqual(await aside(), found);
-    assert.deepEqual(await divergences(old.folder), [found]);
-    assert.deepEqual(await divergedEvents(old.folder, found), surplus);
-    assert.equal(await aside(), null);
-
-    old.log = await cluster.open(old, { quorum: quorum.client() });
-    await eventually('it has the new history', () => old.log.status().localHead === 23n);
-    assert.deepEqual(await all(old.log.read(1n)), await all(survivor.log.read(1n)));
-    assert.equal((await old.log.scrub({ unhurried: false })).damage, null);
-    assert.deepEqual(await old.log.vault.get('data-key/a'), Buffer.from('wrapped'));
-    await old.log.append([draft('surplus')], { expect: { stream: 'surplus', version: 0 } });
+    assert.deepEqual(await all(old.log.readStream('surplus')), surplus);
   });
 
-  it('sets nothing aside if it has no extra events', async () => {
+  it('follows the new generation if it has no extra events', async () => {
     cluster.quorum.reachable = false;
     await recover();
     await old.log.close();
-    assert.equal(await aside(), null);
-    assert.deepEqual(await divergences(old.folder), []);
     old.log = await cluster.open(old, { quorum: quorum.client() });
     await eventually('it has the new history', () => old.log.status().localHead === 23n);
-  });
-
-  it('changes nothing if the histories have nothing in common', async () => {
-    await old.log.close();
-    const nobody = { segments: async function* empty() {} };
-    const options = { folder: old.folder, clusterId: CLUSTER };
-    await assert.rejects(setDivergedAside(options, nobody, 3), { code: 'log-damaged' });
-    old.log = await cluster.open(old);
-    assert.equal(old.log.status().localHead, 20n);
-    assert.equal(old.log.status().reason, '');
   });
 });
