@@ -33,18 +33,16 @@ export const SYSTEM_CLOCK: LogClock = {
   },
 };
 
+type CheckpointContext = { clusterId: string; signer: Signer; clock: LogClock };
+
 export class Checkpoints {
   readonly #store: LevelStore;
-  readonly #context: { clusterId: string; signer: Signer; clock: LogClock };
+  readonly #context: CheckpointContext;
   readonly #closed: AbortSignal;
   #last: Position = 0n;
   #cancel: (() => void) | null = null;
 
-  private constructor(
-    store: LevelStore,
-    context: { clusterId: string; signer: Signer; clock: LogClock },
-    closed: AbortSignal,
-  ) {
+  private constructor(store: LevelStore, context: CheckpointContext, closed: AbortSignal) {
     this.#store = store;
     this.#context = context;
     this.#closed = closed;
@@ -53,7 +51,7 @@ export class Checkpoints {
   /** Continues from the last stored checkpoint until `closed` aborts. */
   static async start(
     store: LevelStore,
-    context: { clusterId: string; signer: Signer; clock: LogClock },
+    context: CheckpointContext,
     closed: AbortSignal,
   ): Promise<Checkpoints> {
     const created = new Checkpoints(store, context, closed);

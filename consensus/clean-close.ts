@@ -4,7 +4,7 @@
  */
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncFolder } from './head-file.ts';
+import { syncFolder } from './files.ts';
 
 const FILE = 'open';
 

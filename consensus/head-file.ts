@@ -9,6 +9,7 @@
  */
 import { type FileHandle, open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { readIfExists, syncFolder } from './files.ts';
 import { decodeState, encodeState, type LogState, STATE_BYTES } from './log-state.ts';
 
 const SLOT_BYTES = 512; // Disks write a 512-byte sector atomically.
@@ -24,13 +25,8 @@ export interface HeadFileContent {
 
 /** Returns null if the file does not exist, which means the log was never opened here. */
 export async function readHeadFile(path: string): Promise<HeadFileContent | null> {
-  let bytes: Buffer;
-  try {
-    bytes = await readFile(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  const bytes = await readIfExists(path);
+  if (!bytes) return null;
   if (bytes.length !== FILE_BYTES) {
     return { state: null, problem: `head file has ${bytes.length} bytes instead of ${FILE_BYTES}` };
   }
@@ -133,14 +129,5 @@ export class HeadFile {
   async close(): Promise<void> {
     await this.settled().catch(() => {});
     await this.#file.close();
-  }
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
   }
 }

@@ -5,11 +5,11 @@
  *   "SGSN" | u32 1 | u32 generation | u64 position | 32 hash | data | 32 SHA-256 of all preceding bytes
  */
 import { createHash } from 'node:crypto';
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, open, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HASH_BYTES, NO_HASH } from './event-codec.ts';
 import type { Head, SnapshotStore } from './event-log.ts';
-import { syncFolder } from './head-file.ts';
+import { readIfExists, syncFolder } from './files.ts';
 import type { LevelStore } from './level-store.ts';
 
 const MAGIC = Buffer.from('SGSN');
@@ -76,13 +76,4 @@ async function isOnChain(store: LevelStore, at: Head): Promise<boolean> {
   if (at.position === 0n) return Buffer.compare(at.hash, NO_HASH) === 0;
   const event = await store.eventAt(at.position);
   return Buffer.compare(event.hash, at.hash) === 0 && event.generation === at.generation;
-}
-
-async function readIfExists(path: string): Promise<Buffer | null> {
-  try {
-    return await readFile(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
 }

@@ -1,6 +1,6 @@
 /** The subset of etcd's user, role and permission messages (etcdserverpb.Auth, authpb) that we use. */
 import { type Method, type ResponseHeader, readHeaderOnly } from './method.ts';
-import { encode, flag, integer, message, text } from './protobuf.ts';
+import { encode, flag, integer, type MessageFields, message, text } from './protobuf.ts';
 
 const PERMISSION_TYPE = { read: 0, write: 1, 'read-write': 2 } as const; // authpb.Permission.Type
 
@@ -13,50 +13,38 @@ export interface Permission {
 
 type Named = { readonly name: string };
 
+const authMethod = <Request>(
+  name: string,
+  fieldsOf: (request: Request) => MessageFields,
+): Method<Request, ResponseHeader> => ({
+  path: `/etcdserverpb.Auth/${name}`,
+  encode: (request) => encode(fieldsOf(request)),
+  decode: readHeaderOnly,
+});
+
 /** Adds a user without a password, identified only by the common name of its client certificate. */
-export const USER_ADD: Method<Named, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/UserAdd',
-  encode: ({ name }) => encode([text(1, name), message(3, [flag(1, true)])]),
-  decode: readHeaderOnly,
-};
+export const USER_ADD = authMethod<Named>('UserAdd', ({ name }) => [
+  text(1, name),
+  message(3, [flag(1, true)]),
+]);
 
-export const USER_DELETE: Method<Named, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/UserDelete',
-  encode: ({ name }) => encode([text(1, name)]),
-  decode: readHeaderOnly,
-};
+export const USER_DELETE = authMethod<Named>('UserDelete', ({ name }) => [text(1, name)]);
 
-export const USER_GRANT_ROLE: Method<{ readonly user: string; readonly role: string }, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/UserGrantRole',
-  encode: ({ user, role }) => encode([text(1, user), text(2, role)]),
-  decode: readHeaderOnly,
-};
+export const USER_GRANT_ROLE = authMethod<{ readonly user: string; readonly role: string }>(
+  'UserGrantRole',
+  ({ user, role }) => [text(1, user), text(2, role)],
+);
 
-export const ROLE_ADD: Method<Named, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/RoleAdd',
-  encode: ({ name }) => encode([text(1, name)]),
-  decode: readHeaderOnly,
-};
+export const ROLE_ADD = authMethod<Named>('RoleAdd', ({ name }) => [text(1, name)]);
 
-export const ROLE_DELETE: Method<Named, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/RoleDelete',
-  encode: ({ name }) => encode([text(1, name)]),
-  decode: readHeaderOnly,
-};
+export const ROLE_DELETE = authMethod<Named>('RoleDelete', ({ name }) => [text(1, name)]);
 
-export const ROLE_GRANT: Method<{ readonly role: string; readonly permission: Permission }, ResponseHeader> =
-  {
-    path: '/etcdserverpb.Auth/RoleGrantPermission',
-    encode: ({ role, permission: { access, key, end } }) =>
-      encode([
-        text(1, role),
-        message(2, [integer(1, PERMISSION_TYPE[access]), text(2, key), text(3, end ?? '')]),
-      ]),
-    decode: readHeaderOnly,
-  };
+export const ROLE_GRANT = authMethod<{ readonly role: string; readonly permission: Permission }>(
+  'RoleGrantPermission',
+  ({ role, permission: { access, key, end } }) => [
+    text(1, role),
+    message(2, [integer(1, PERMISSION_TYPE[access]), text(2, key), text(3, end ?? '')]),
+  ],
+);
 
-export const AUTH_ENABLE: Method<null, ResponseHeader> = {
-  path: '/etcdserverpb.Auth/AuthEnable',
-  encode: () => encode([]),
-  decode: readHeaderOnly,
-};
+export const AUTH_ENABLE = authMethod<null>('AuthEnable', () => []);

@@ -34,10 +34,10 @@ export interface ImportPorts {
  * source's error.
  */
 export async function importRecords(ports: ImportPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
-  const store = levelReplicaStore(ports.local.files);
-  const applier = new Applier(store, new StreamVersions(), ports.onStored);
-  const { changesKeys } = ports;
-  const verify = (event: StoredEvent): boolean | Promise<boolean> => verifySignature(event, ports.keys);
+  const { local, keys, onStored, changesKeys } = ports;
+  const store = levelReplicaStore(local.files);
+  const applier = new Applier(store, new StreamVersions(), onStored);
+  const verify = (event: StoredEvent): Promise<boolean> => verifySignature(event, keys);
   const shouldContinue = (): boolean => true;
   await importSegments(
     { store, applier, follows: followingEvent, changesKeys, verify, shouldContinue },

@@ -15,15 +15,15 @@ import { type Head, LogError, type Position, type StoredEvent } from '../event-l
 import { type KeyValueQuorum, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Applier } from './applier.ts';
-import { importSegments, signedPrefix } from './import-segments.ts';
+import { importSegments, type SegmentPorts, signedPrefix } from './import-segments.ts';
 import type { FoundEvent, QuorumEvents } from './quorum-events.ts';
 import { EVENTS, FLOOR, HEAD, positionOf, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
-import type { Follows, ReplicaStore } from './replica-store.ts';
+import type { ReplicaStore } from './replica-store.ts';
 import type { TamperWatch } from './tamper-watch.ts';
 
 /** What the tail and the sequencer of a replica share. */
-export interface ReplicaPorts {
+export interface ReplicaPorts extends Pick<SegmentPorts, 'changesKeys'> {
   readonly quorum: KeyValueQuorum;
   readonly store: ReplicaStore;
   readonly view: QuorumView;
@@ -31,15 +31,10 @@ export interface ReplicaPorts {
   readonly applier: Applier;
   readonly tamper: TamperWatch;
   readonly clock: LogClock;
-  /** True for an event that may change the key ring. It is stored before the next event is verified. */
-  readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
 }
 
-export interface TailPorts extends ReplicaPorts {
+export interface TailPorts extends ReplicaPorts, Pick<SegmentPorts, 'verify' | 'follows'> {
   readonly peers: PeerLog;
-  /** Whether the event is signed by a gateway authorised at its position. */
-  readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
-  readonly follows: Follows;
   readonly pollMs: number;
 }
 

@@ -11,9 +11,9 @@
  */
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncFolder } from '#consensus/files.ts';
 import type { SealedEvent } from '../event-group.ts';
 import { type Head, LogError } from '../event-log.ts';
-import { syncFolder } from '../head-file.ts';
 import type { LevelDatabase } from '../level-database.ts';
 import { eventKey, sideRange } from '../level-keys.ts';
 import { LevelStore, type StoreOptions } from '../level-store.ts';

@@ -21,15 +21,16 @@ import type { PeerLog } from '../peer-log.ts';
 import type { Signer } from '../signing.ts';
 import { Applier, type OnStored } from './applier.ts';
 import { FairTurns } from './fair-turns.ts';
+import type { SegmentPorts } from './import-segments.ts';
 import { QuorumEvents } from './quorum-events.ts';
 import { QuorumTail } from './quorum-tail.ts';
 import { QuorumView } from './quorum-view.ts';
-import type { Follows, ReplicaStore } from './replica-store.ts';
+import type { ReplicaStore } from './replica-store.ts';
 import { ReplicatedSequencer } from './replicated-sequencer.ts';
 import { TamperWatch } from './tamper-watch.ts';
 import type { ReplicationTiming } from './timing.ts';
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends Pick<SegmentPorts, 'verify' | 'follows' | 'changesKeys'> {
   readonly quorum: KeyValueQuorum;
   readonly peers: PeerLog;
   readonly store: ReplicaStore;
@@ -37,10 +38,6 @@ export interface ReplicaOptions {
   /** The highest generation that this gateway has seen. */
   readonly generation: number;
   readonly signer: Signer;
-  /** Whether the event is signed by a gateway authorised at its position. */
-  readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
-  readonly follows: Follows;
-  readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   /** Whether this gateway may write an event at that position. */
   readonly mayWrite: (position: Position) => boolean;
   readonly onStored: OnStored;

@@ -65,11 +65,8 @@ export interface TrimState {
   readonly heldBy: string;
 }
 
-export interface TrimReport {
-  readonly floor: Position;
+export interface TrimReport extends Omit<TrimState, 'head'> {
   readonly removed: number;
-  /** What holds back the floor, for operators; empty if nothing does. */
-  readonly heldBy: string;
 }
 
 export async function trimLog(options: TrimOptions): Promise<TrimReport> {

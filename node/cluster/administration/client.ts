@@ -15,7 +15,7 @@ import {
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { ClusterAdministration, ClusterCalls } from './port.ts';
 
-export interface ClusterClient extends ClusterPort, Omit<ClusterAdministration, 'close'> {
+export interface ClusterClient extends ClusterPort, ClusterAdministration {
   close(): void;
 }
 

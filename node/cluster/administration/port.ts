@@ -53,6 +53,19 @@ export interface ClusterDetails {
   readonly mayCallOff: boolean;
 }
 
+/** The details of a gateway that uses no etcd and has nothing to report. */
+export const NO_DETAILS: ClusterDetails = {
+  engine: [],
+  external: '',
+  room: null,
+  warnings: [],
+  advice: [],
+  engineFault: '',
+  progress: [],
+  settling: '',
+  mayCallOff: false,
+};
+
 export interface RemoveRequest {
   /** A member's node id or name. */
   readonly member: string;
@@ -81,7 +94,6 @@ export interface ClusterAdministration {
   /** Starts a new generation on this gateway, without the members named as dead. */
   recover(request: RecoverRequest, meta: CommandMeta): Promise<void>;
   details(): Promise<ClusterDetails>;
-  close(): Promise<void>;
 }
 
 /** The calls that the `ledger` process serves, including those for cluster administration. */

@@ -1,7 +1,7 @@
 /** ClusterPort of a standalone gateway. Nothing can be taken over, and it leads every background job. */
 
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { ClusterAdministration } from '#node/cluster/administration/port.ts';
+import { type ClusterAdministration, NO_DETAILS } from '#node/cluster/administration/port.ts';
 import type { FormPorts } from '#node/cluster/membership/member/form-cluster.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -73,19 +73,6 @@ export function singleAdministration(ports: FormPorts, reopen: () => void): Clus
     remove: notMember,
     readmit: notMember,
     recover: notMember,
-    details: async () => ({
-      ...{
-        engine: [],
-        external: '',
-        room: null,
-        warnings: [],
-        advice: [],
-        engineFault: '',
-        progress: [],
-        settling: '',
-        mayCallOff: false,
-      },
-    }),
-    close: async () => {},
+    details: async () => NO_DETAILS,
   };
 }

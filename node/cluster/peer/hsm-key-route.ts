@@ -7,7 +7,7 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { type ClosableRoute, jsonReply, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { type ForwardRequest, type HsmResult, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -19,12 +19,7 @@ import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 const BODY_BYTES_MAX = 16 * 1024 * 1024; // Enough to sign a CRL with 400,000 serial numbers.
 const IN_FLIGHT_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
 
-export interface HsmKeyRoute {
-  readonly route: PeerRoute;
-  close(): void;
-}
-
-export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): HsmKeyRoute {
+export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): ClosableRoute {
   const keys = ipcClient(layout.keysGatewaysSocket, tokenFileOf(layout.keysGatewaysSocket));
   let inFlight = 0;
   return {

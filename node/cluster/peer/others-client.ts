@@ -25,32 +25,26 @@ export interface OthersClient {
 
 export function othersClient(layout: Layout): OthersClient {
   const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
+  const call = <Method extends keyof OthersCalls, T>(
+    method: Method,
+    params: OthersCalls[Method],
+    ms: number,
+  ) => withTimeout(ipc.call<T>(method, params), ms);
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
-      withTimeout(
-        ipc.call('trace', { node, question: query, withinMs } satisfies OthersCalls['trace']),
-        withinMs,
-      ),
-    waiting: (node, query, withinMs) =>
-      withTimeout(
-        ipc.call('waiting', { node, question: query, withinMs } satisfies OthersCalls['waiting']),
-        withinMs,
-      ),
-    drain: (node) =>
-      withTimeout(ipc.call('drain', { node } satisfies OthersCalls['drain']), PEER_QUERY_TIMEOUT_MS),
-    uncopied: (node) =>
-      withTimeout(ipc.call('uncopied', { node } satisfies OthersCalls['uncopied']), UNCOPIED_TIMEOUT_MS),
+      call('trace', { node, question: query, withinMs }, withinMs),
+    waiting: (node, query, withinMs) => call('waiting', { node, question: query, withinMs }, withinMs),
+    drain: (node) => call('drain', { node }, PEER_QUERY_TIMEOUT_MS),
+    uncopied: (node) => call('uncopied', { node }, UNCOPIED_TIMEOUT_MS),
     close: () => ipc.close(),
   };
 }
 
 async function withTimeout<T>(request: Promise<T | null>, limitMs: number): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(resolve, limitMs + MARGIN_MS, null);
-  });
+  const late = Promise.withResolvers<null>();
+  const timer = setTimeout(late.resolve, limitMs + MARGIN_MS, null);
   try {
-    return await Promise.race([request.catch(() => null), late]);
+    return await Promise.race([request.catch(() => null), late.promise]);
   } finally {
     clearTimeout(timer);
   }

@@ -1,10 +1,12 @@
 /**
- * Trace queries between gateways. `peer` forwards `GET trace?q=<query>` to the local `web` process, which has the
- * index. In the other direction, `web` calls `requestTrace`.
+ * Queries between the `web` processes of two gateways. `peer` forwards `GET trace?q=<query>` to the local `web` process,
+ * which has the index, and `POST waiting`, with which it lists queued messages and performs operator actions on them. In
+ * the other direction, `web` calls `requestTrace` and `requestWaiting`.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { queryText } from '#node/cluster/peer/link/peer-query.ts';
+import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
@@ -12,12 +14,7 @@ import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 
-export interface TraceRoute {
-  readonly route: PeerRoute;
-  close(): void;
-}
-
-export function traceRoute(layout: Layout): TraceRoute {
+export function traceRoute(layout: Layout): ClosableRoute {
   const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
   return {
     route: {
@@ -39,18 +36,10 @@ export function traceRoute(layout: Layout): TraceRoute {
   };
 }
 
-export async function requestTrace(
+export function requestTrace(
   client: Pick<PeerClient, 'request'>,
   { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: OthersCalls['trace'],
 ): Promise<string | null> {
-  try {
-    const { status, body } = await client.request(node, {
-      method: 'GET',
-      path: `/trace?q=${encodeURIComponent(query)}`,
-      timeoutMs: withinMs,
-    });
-    return status === 200 ? body.toString('utf8') : null;
-  } catch {
-    return null;
-  }
+  const path = `/trace?q=${encodeURIComponent(query)}`;
+  return queryText(client, node, { method: 'GET', path, timeoutMs: withinMs });
 }

@@ -4,7 +4,8 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonBody, jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { queryText } from '#node/cluster/peer/link/peer-query.ts';
+import { type ClosableRoute, jsonBody, jsonReply } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
@@ -12,12 +13,7 @@ import type { OthersCalls } from './others-wire.ts';
 
 const REQUEST_BYTES_MAX = 16 * 1024;
 
-export interface WaitingRoute {
-  readonly route: PeerRoute;
-  close(): void;
-}
-
-export function waitingRoute(layout: Layout): WaitingRoute {
+export function waitingRoute(layout: Layout): ClosableRoute {
   const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
   return {
     route: {
@@ -37,19 +33,10 @@ export function waitingRoute(layout: Layout): WaitingRoute {
   };
 }
 
-export async function requestWaiting(
+export function requestWaiting(
   client: Pick<PeerClient, 'request'>,
   { node, question: query, withinMs }: OthersCalls['waiting'],
 ): Promise<string | null> {
-  try {
-    const { status, body } = await client.request(node, {
-      method: 'POST',
-      path: '/waiting',
-      body: Buffer.from(query),
-      timeoutMs: withinMs,
-    });
-    return status === 200 ? body.toString('utf8') : null;
-  } catch {
-    return null;
-  }
+  const body = Buffer.from(query);
+  return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs: withinMs });
 }

@@ -9,13 +9,12 @@
  */
 
 import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
+import { spooledFileOf } from '#node/storage/spool/spool-id.ts';
 import type { CopyStore } from './copy-store.ts';
 import { writeDone } from './done-recipients.ts';
 import type { Admission } from './leftovers.ts';
@@ -120,12 +119,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
         const { bounced } = actions[n]!;
         if (message.recipients.length + message.left.length + bounced.length > 0)
           writeDone(layout, message, bounced);
-        store.moveOut(
-          owner,
-          epoch,
-          message.spoolId,
-          join(layout.spoolReady, `${message.spoolId}${SPOOL_FILE_SUFFIX}`),
-        );
+        store.moveOut(owner, epoch, message.spoolId, spooledFileOf(layout, message.spoolId));
       }
       await (await ready).sync();
       await store.syncMoves(owner, epoch);
@@ -159,12 +153,8 @@ export function adoption(ports: AdoptionPorts): Adoption {
         for (const { epoch, ids: held } of store.epochsOf(owner)) {
           for (let tries = 0; tries < ADMIT_TRIES && ids.some((id) => held.has(id)); tries++) {
             if (tries > 0) await wait(ADMIT_PAUSE_MS);
-            await moveAdmitted(
-              owner,
-              epoch,
-              ids.filter((id) => held.has(id)),
-              epoch,
-            );
+            const left = ids.filter((id) => held.has(id));
+            await moveAdmitted(owner, epoch, left, epoch);
           }
         }
         // Includes those from an earlier request whose response was lost.

@@ -6,6 +6,7 @@
  */
 import type { Readable } from 'node:stream';
 import type { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import {
   jsonReply,
   type PeerReply,
@@ -176,12 +177,23 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     }
   }
 
+  /** Like `withJsonBody`, but rejects a request under an outdated epoch. */
+  function fromOwner<T extends { readonly epoch: number }>(
+    request: PeerRequest,
+    schema: z.ZodType<T>,
+    handle: (query: T) => Promise<PeerReply>,
+  ): Promise<PeerReply> {
+    return withJsonBody(
+      request,
+      schema,
+      async (query) => refusal(request.from, query.epoch) ?? handle(query),
+    );
+  }
+
   const POSTS: Record<string, (request: PeerRequest) => Promise<PeerReply>> = {
     copies: putAll,
     discard: (request) =>
-      withJsonBody(request, discardSchema, async ({ epoch, ids }) => {
-        const refused = refusal(request.from, epoch);
-        if (refused !== null) return refused;
+      fromOwner(request, discardSchema, async ({ ids }) => {
         const notes = notesOf(request.from);
         // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
         const theirs = ids.filter((id) => notes.adopterOf(id) !== ports.self());
@@ -190,16 +202,12 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         return NO_CONTENT;
       }),
     progress: (request) =>
-      withJsonBody(request, progressBodySchema, async ({ epoch, progress }) => {
-        const refused = refusal(request.from, epoch);
-        if (refused !== null) return refused;
+      fromOwner(request, progressBodySchema, async ({ progress }) => {
         await notesOf(request.from).addProgress(progress);
         return NO_CONTENT;
       }),
     held: (request) =>
-      withJsonBody(request, heldSchema, async ({ epoch }) => {
-        const refused = refusal(request.from, epoch);
-        if (refused !== null) return refused;
+      fromOwner(request, heldSchema, async ({ epoch }) => {
         if (request.path[1] === 'all') {
           ports.onRestored();
           return jsonReply({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
@@ -209,9 +217,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         return jsonReply({ ids: [...(held?.ids ?? [])] });
       }),
     'not-claimed': (request) =>
-      withJsonBody(request, notClaimedSchema, async ({ epoch, forMs }) => {
-        const refused = refusal(request.from, epoch);
-        if (refused !== null) return refused;
+      fromOwner(request, notClaimedSchema, async ({ forMs }) => {
         if (takeover.isClaiming(request.from)) return jsonReply({ promised: false });
         promises.give(request.from, forMs);
         return jsonReply({ promised: true });
@@ -223,11 +229,9 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
       ),
     'taken-over': (request) => withJsonBody(request, takenOverSchema, takenOver),
     take: (request) =>
-      withJsonBody(request, takeSchema, async ({ epoch, ids }) => {
-        const refused = refusal(request.from, epoch);
-        if (refused !== null) return refused;
-        return jsonReply({ taken: await adoption.take(request.from, ids) });
-      }),
+      fromOwner(request, takeSchema, async ({ ids }) =>
+        jsonReply({ taken: await adoption.take(request.from, ids) }),
+      ),
   };
 
   return [
@@ -269,12 +273,6 @@ async function withJsonBody<T>(
 ): Promise<PeerReply> {
   const bytes = await wholeBody(body, BODY_BYTES_MAX);
   if (bytes === null) return { status: 413 };
-  let value: unknown;
-  try {
-    value = JSON.parse(bytes.toString('utf8'));
-  } catch {
-    return { status: 400 };
-  }
-  const request = schema.safeParse(value);
+  const request = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
   return request.success ? handle(request.data) : { status: 400 };
 }

@@ -1,26 +1,14 @@
 /** `GET drain`: a gateway's progress in handing over its messages (drain.ts). */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { queryJson } from '#node/cluster/peer/link/peer-query.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 
 const TIMEOUT_MS = 3000; // The gateway has to count files.
 
 /** Fetches a gateway's drain state. Returns null if it does not respond. */
-export async function requestDrain(
-  client: Pick<PeerClient, 'request'>,
-  node: string,
-): Promise<DrainState | null> {
-  try {
-    const { status, body } = await client.request(node, {
-      method: 'GET',
-      path: '/drain',
-      timeoutMs: TIMEOUT_MS,
-    });
-    if (status !== 200) return null;
-    return drainStateSchema.parse(JSON.parse(body.toString('utf8')));
-  } catch {
-    return null;
-  }
+export function requestDrain(client: Pick<PeerClient, 'request'>, node: string): Promise<DrainState | null> {
+  return queryJson(client, node, { method: 'GET', path: '/drain', timeoutMs: TIMEOUT_MS }, drainStateSchema);
 }
 
 const count = z.number().int().nonnegative();

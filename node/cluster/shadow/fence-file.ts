@@ -13,6 +13,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 /** The kernel generates a new value at each boot. */
 export const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
@@ -86,13 +87,8 @@ function writeFence(
 
 /** Returns null if there is no file, as on a standalone gateway. Throws if it is damaged or unreadable. */
 export function readFence(path: string, boot: () => string): WrittenFence | null {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  const text = readTextIfExists(path);
+  if (text === null) return null;
   const stored = fenceSchema.parse(JSON.parse(text));
   const openUntilNs = stored.bootId === boot() ? BigInt(stored.openUntilNs) : 0n;
   return { edition: stored.edition, openUntilNs, askUnless: stored.askUnless, graceMs: stored.graceMs };

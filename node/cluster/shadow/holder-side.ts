@@ -39,15 +39,10 @@ export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: 
     store,
     notesOf,
     async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
+      const operation = `grant/${copyEpoch}`;
       const chunks = await callInBatches(ids, async (chunk) => {
         const query = { of: owner, epoch, ids: chunk };
-        const response = await callGateway(
-          client,
-          claimant,
-          `grant/${copyEpoch}`,
-          query,
-          grantResponseSchema,
-        );
+        const response = await callGateway(client, claimant, operation, query, grantResponseSchema);
         return response && [response];
       });
       return (

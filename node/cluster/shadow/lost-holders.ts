@@ -2,15 +2,11 @@
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { HOLDER_LOST_MS } from './timing.ts';
 
-export interface LostHolders {
-  update(view: ClusterView | null): void;
-}
-
 export function lostHolders(
   nowNs: () => bigint,
   notify: (node: string) => void,
   onArrival: () => void,
-): LostHolders {
+): (view: ClusterView | null) => void {
   const goneSince = new Map<string, bigint>();
   const known = new Set<string>();
 
@@ -23,22 +19,16 @@ export function lostHolders(
     notify(node);
   }
 
-  return {
-    update(view) {
-      // Without a quorum the leases are unknown, and a stale view is no reason to copy everything again.
-      if (view === null || !view.quorum) return;
-      const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
-      for (const node of alive) {
-        if (!known.has(node)) onArrival();
-        known.add(node);
-        goneSince.delete(node);
-      }
-      for (const node of [...known])
-        if (!alive.has(node))
-          checkAbsent(
-            node,
-            view.members.some((member) => member.node === node),
-          );
-    },
+  return (view) => {
+    // Without a quorum the leases are unknown, and a stale view is no reason to copy everything again.
+    if (view === null || !view.quorum) return;
+    const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
+    for (const node of alive) {
+      if (!known.has(node)) onArrival();
+      known.add(node);
+      goneSince.delete(node);
+    }
+    const members = new Set(view.members.map(({ node }) => node));
+    for (const node of known.difference(alive)) checkAbsent(node, members.has(node));
   };
 }

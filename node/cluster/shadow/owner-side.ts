@@ -47,25 +47,21 @@ export interface OwnerSide {
 export type OfHolder = Pick<OwnSpoolPorts, 'takeOver' | 'keepFrom' | 'onDoubtful'>;
 
 export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
-  const { settings, layout, client, view, nowNs, log } = ports;
+  const { settings, layout, client, cluster, view, nowNs, log } = ports;
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
   const onDeposed = (now: number, owner: string): void => ownSpool.onDeposed(now, owner);
+  /** A call that the holder rejects if our spool was taken over. */
+  const callAsOwner = <T>(node: string, operation: string, body: object, response: z.ZodType<T>) =>
+    callGateway(client, node, operation, body, response, onDeposed);
+  const requestTake = async (holder: string, ids: readonly string[]): Promise<readonly string[] | null> => {
+    if (epoch() === null) return null;
+    return (await callAsOwner(holder, 'take', { epoch: epoch(), ids }, takeResponseSchema))?.taken ?? null;
+  };
   const notifier = holderNotifier({ client, epoch, onDeposed });
   const mayHold = (node: string): boolean => ownSpool.mayHold(node) && restored.isSettled(node);
   const isMember = (node: string): boolean => view()?.members.some((member) => member.node === node) ?? true;
-  const { discard, isDiscarding, hasPendingDiscards } = notifier;
-  const copies = copyMaker({
-    client,
-    view,
-    epoch,
-    nowNs,
-    mayHold,
-    discard,
-    isDiscarding,
-    hasPendingDiscards,
-    onDeposed,
-  });
+  const copies = copyMaker({ ...notifier, client, view, epoch, nowNs, mayHold, onDeposed });
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
   const heldBy = async (node: string): Promise<string[] | null> => {
     const now = epoch();
@@ -75,7 +71,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     const notify = async (ids: readonly string[]): Promise<boolean> =>
       (await queryAdopted(ports, node, 0, now, ids)) !== null;
     if (!(await grants.notify(node, notify)) || epoch() !== now) return null;
-    const response = await callGateway(client, node, 'held', { epoch: now }, heldResponseSchema, onDeposed);
+    const response = await callAsOwner(node, 'held', { epoch: now }, heldResponseSchema);
     return epoch() === now ? (response?.ids ?? null) : null;
   };
   const kept = keptOriginals(layout, log);
@@ -100,23 +96,47 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     lastPolicy = JSON.stringify(policy);
   };
   const fence = fencePublisher(layout.sendFence, ports.bootId);
-  const ownSpool: OwnSpool = ownSpoolOf(ports, {
-    fence,
-    notifier,
-    registry,
-    reconcile,
-    mode,
-    publishPolicy,
-    onDeposed,
-    grants,
-    isMember,
+  const statePath = join(layout.shadow, 'own.json');
+  const { leaseTtlMs } = settings.cluster;
+  const ownSpool: OwnSpool = new OwnSpool({
     ...ofHolder,
+    cluster,
+    registry,
+    registryComplete: () => reconcile.complete,
+    mayBeHeld: (id) => reconcile.mayBeHeld(id),
+    pendingHolders: () => notifier.pendingHolders().filter(isMember), // A removed gateway cannot claim anything.
+    nowNs,
+    nowMs: Date.now,
+    leaseTtlMs,
+    // At most a third of the TTL, or a short lease would leave no open time between renewals.
+    marginMs: Math.min(FENCE_MARGIN_MS, Math.floor(leaseTtlMs / 3)),
+    graceMs: settings.spool.selfFenceGraceMs,
+    load: () => readOwnState(statePath),
+    save: (state) => writeOwnState(statePath, state),
+    publishFence: fence.publish,
+    requestPromise: async (node, epoch, forMs) =>
+      (await callAsOwner(node, 'not-claimed', { epoch, forMs }, notClaimedResponseSchema))?.promised ?? null,
+    async queryAdopted(node, since, epoch, ids) {
+      const response = await queryAdopted(ports, node, since, epoch, ids);
+      if (response !== null) grants.note(response.granted);
+      return response;
+    },
+    queryTakenOver: (of, since, ids) => queryTakenOver(ports, of, since, ids),
+    messagesOnDisk: async () => {
+      const { live, kept } = await localMessages(layout);
+      return [...new Set([...live, ...kept])];
+    },
+    dropMessages: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
+    onReturned: () => reconcile.begin(),
+    copiesOff: () => mode() === 'off',
+    onEpoch: publishPolicy,
+    log,
   });
   const drain: Drain = new Drain({
     layout,
     registry,
     notifier,
-    requestTake: (holder, ids) => requestTake(ports, holder, epoch(), ids, onDeposed),
+    requestTake,
     querySuccessors: (holder, ids) => queryTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
     compareSoon: () => reconcile.compareSoon(),
     async relinquish(ids) {
@@ -138,18 +158,9 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     log,
     async queryHeld(node) {
       if (epoch() === null) return null;
-      const response = await callGateway(
-        client,
-        node,
-        'held/all',
-        { epoch: epoch() },
-        heldResponseSchema,
-        onDeposed,
-      );
-      return response?.ids ?? null;
+      return (await callAsOwner(node, 'held/all', { epoch: epoch() }, heldResponseSchema))?.ids ?? null;
     },
-    requestTake: (node, ids) =>
-      callInBatches(ids, (chunk) => requestTake(ports, node, epoch(), chunk, onDeposed)),
+    requestTake: (node, ids) => callInBatches(ids, (chunk) => requestTake(node, chunk)),
     onSettled: () => reconcile.compareSoon(),
   });
   return {
@@ -168,19 +179,6 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   };
 }
 
-async function requestTake(
-  { client }: SidePorts,
-  holder: string,
-  epoch: number | null,
-  ids: readonly string[],
-  onDeposed: (epoch: number, owner: string) => void,
-): Promise<readonly string[] | null> {
-  if (epoch === null) return null;
-  return (
-    (await callGateway(client, holder, 'take', { epoch, ids }, takeResponseSchema, onDeposed))?.taken ?? null
-  );
-}
-
 /** Returns null until every other gateway has responded. */
 async function queryTakenOver(
   { client, view }: SidePorts,
@@ -194,14 +192,8 @@ async function queryTakenOver(
   const responses = await Promise.all(
     others.map(({ node }) =>
       callInBatches(ids, async (chunk) => {
-        const response = await callGateway(
-          client,
-          node,
-          'taken-over',
-          { of, since, ids: chunk },
-          takeResponseSchema,
-        );
-        return response?.taken ?? null;
+        const query = { of, since, ids: chunk };
+        return (await callGateway(client, node, 'taken-over', query, takeResponseSchema))?.taken ?? null;
       }),
     ),
   );
@@ -217,13 +209,8 @@ async function queryAdopted(
   ids: readonly string[],
 ): Promise<z.infer<typeof adoptedResponseSchema> | null> {
   const responses = await callInBatches(ids, async (chunk) => {
-    const response = await callGateway(
-      client,
-      node,
-      'adopted',
-      { since, epoch, ids: chunk },
-      adoptedResponseSchema,
-    );
+    const query = { since, epoch, ids: chunk };
+    const response = await callGateway(client, node, 'adopted', query, adoptedResponseSchema);
     return response && [response];
   });
   if (responses === null) return null;
@@ -232,64 +219,4 @@ async function queryAdopted(
     claimants: [...new Set(responses.flatMap((response) => response.claimants))],
     granted: responses.flatMap((response) => response.granted),
   };
-}
-
-function ownSpoolOf(
-  side: SidePorts,
-  deps: Pick<OwnerSide, 'notifier' | 'registry' | 'reconcile' | 'fence' | 'mode' | 'publishPolicy'> &
-    OfHolder & {
-      onDeposed: (epoch: number, owner: string) => void;
-      grants: GrantNotifier;
-      isMember: (node: string) => boolean;
-    },
-): OwnSpool {
-  const { settings, layout, client, cluster, nowNs, log } = side;
-  const statePath = join(layout.shadow, 'own.json');
-  const { leaseTtlMs } = settings.cluster;
-  return new OwnSpool({
-    cluster,
-    registry: deps.registry,
-    registryComplete: () => deps.reconcile.complete,
-    mayBeHeld: (id) => deps.reconcile.mayBeHeld(id),
-    pendingHolders: () => deps.notifier.pendingHolders().filter(deps.isMember), // A removed gateway cannot claim anything.
-    nowNs,
-    nowMs: Date.now,
-    leaseTtlMs,
-    // At most a third of the TTL, or a short lease would leave no open time between renewals.
-    marginMs: Math.min(FENCE_MARGIN_MS, Math.floor(leaseTtlMs / 3)),
-    graceMs: settings.spool.selfFenceGraceMs,
-    load: () => readOwnState(statePath),
-    save: (state) => writeOwnState(statePath, state),
-    publishFence: deps.fence.publish,
-    requestPromise: async (node, epoch, forMs) => {
-      const query = { epoch, forMs };
-      const response = await callGateway(
-        client,
-        node,
-        'not-claimed',
-        query,
-        notClaimedResponseSchema,
-        deps.onDeposed,
-      );
-      return response?.promised ?? null;
-    },
-    async queryAdopted(node, since, epoch, ids) {
-      const response = await queryAdopted(side, node, since, epoch, ids);
-      if (response !== null) deps.grants.note(response.granted);
-      return response;
-    },
-    queryTakenOver: (of, since, ids) => queryTakenOver(side, of, since, ids),
-    messagesOnDisk: async () => {
-      const { live, kept } = await localMessages(layout);
-      return [...new Set([...live, ...kept])];
-    },
-    dropMessages: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
-    takeOver: deps.takeOver,
-    keepFrom: deps.keepFrom,
-    onDoubtful: deps.onDoubtful,
-    onReturned: () => deps.reconcile.begin(),
-    copiesOff: () => deps.mode() === 'off',
-    onEpoch: deps.publishPolicy,
-    log,
-  });
 }

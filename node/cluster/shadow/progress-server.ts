@@ -4,26 +4,17 @@ import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
-import type { CopyMaker } from './copy-maker.ts';
-import type { Drain } from './drain.ts';
-import type { FencePublisher } from './fence-file.ts';
 import { arrivingFile } from './local-messages.ts';
 import type { CopyReply, ProgressCalls, ShadowCalls, VerdictsReply } from './local-wire.ts';
-import type { MessageRegistry } from './message-registry.ts';
-import type { OwnSpool } from './own-spool.ts';
-import type { Reconcile } from './reconcile.ts';
+import type { OwnerSide } from './owner-side.ts';
 
 const READ_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
-export interface ProgressServerPorts {
+export interface ProgressServerPorts
+  extends Pick<OwnerSide, 'registry' | 'copies' | 'ownSpool' | 'fence' | 'reconcile' | 'drain'> {
   readonly layout: Layout;
-  readonly registry: MessageRegistry;
-  readonly copies: CopyMaker;
-  readonly ownSpool: OwnSpool;
-  readonly fence: Pick<FencePublisher, 'extension'>;
-  readonly reconcile: Reconcile;
-  readonly drain: Pick<Drain, 'isHandingOver'>;
   /** Whether the 250 reply waits for a copy. */
   readonly isRequired: () => boolean;
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
@@ -33,11 +24,7 @@ export interface ProgressServerPorts {
   readonly log: Log;
 }
 
-export interface ProgressServers {
-  stop(): Promise<void>;
-}
-
-export async function serveProgress(ports: ProgressServerPorts): Promise<ProgressServers> {
+export async function serveProgress(ports: ProgressServerPorts): Promise<RunningProcess> {
   const { layout, registry, copies, ownSpool, reconcile, log } = ports;
   const changed = new Set<string>();
 

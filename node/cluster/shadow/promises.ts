@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PROMISE_MS_MAX } from './timing.ts';
@@ -50,17 +51,9 @@ const pathIn = (folder: string): string => join(folder, 'promise.json');
 function readPromise(folder: string, bootId: string): bigint {
   const text = readTextIfExists(pathIn(folder));
   if (text === null) return 0n;
-  const promise = promiseIn(text);
+  const promise = promiseSchema.safeParse(parseJsonOrNull(text)).data;
   // A time from another boot or a damaged file is meaningless. The clock started at zero, and no promise lasts longer
   // than this.
   if (promise?.bootId !== bootId) return BigInt(PROMISE_MS_MAX) * 1_000_000n;
   return BigInt(promise.untilNs);
-}
-
-function promiseIn(text: string): z.infer<typeof promiseSchema> | null {
-  try {
-    return promiseSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }

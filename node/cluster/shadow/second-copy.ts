@@ -4,7 +4,7 @@
  * On a standalone gateway this costs no more than reading the clock.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
@@ -39,16 +39,17 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const client = copyClient(layout);
+  const peer = ipcClient(layout.shadowSocket, tokenFileOf(layout.shadowSocket));
   const possible = async (): Promise<boolean> =>
-    policy.current()?.shadow !== 'require' || (await client.possible());
+    policy.current()?.shadow !== 'require' || (await peer.call<boolean>('possible', null).catch(() => false));
   return {
     naming: () => policy.current() ?? { node, epoch: EPOCH },
     accepting: () => policy.current()?.accepting ?? true,
     possible,
     async isReady() {
       if (policy.current() === null) return true;
-      const accepting = await client.accepting();
+      // Null while `peer` does not know the state of the cluster.
+      const accepting = await peer.call<boolean | null>('accepting', null).catch(() => null);
       return accepting === policy.current()?.accepting && (!accepting || (await possible()));
     },
     whileSpooling(spoolId) {
@@ -56,53 +57,29 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
       if (!accepting) return leaving;
       if (mode === 'off') return null;
       return async (sizeBytes, bytes) => {
-        const outcome = await client.copy(spoolId, sizeBytes, bytes);
+        const outcome = await requestCopy(peer, { spoolId, sizeBytes, bytes });
         if (outcome === 'copied' || (outcome === 'none' && mode === 'prefer')) return;
         throw new SpoolError('not-copied', `no second copy: ${outcome}`);
       };
     },
-    close: () => client.close(),
+    close: () => peer.close(),
   };
 }
 
 /**
- * The client with which `receive` (and the portal back end, for replies) has the local `peer` process copy a message
- * that is being accepted.
- *
- * `copy` takes the sealed bytes, or null if `<spoolId>.tmp` is complete, and reports whether another gateway has stored
- * them durably. It never rejects: if `peer` is down or times out, the outcome is `none`.
+ * Has the local `peer` process copy a message that is being accepted, and reports whether another gateway has stored it
+ * durably. Never rejects: if `peer` is down or times out, the outcome is `none`.
  */
-export interface CopyClient {
-  copy(spoolId: string, sizeBytes: number, bytes: Uint8Array | null): Promise<CopyReply['outcome']>;
-  /** Whether another gateway is available to hold a copy. */
-  possible(): Promise<boolean>;
-  /** Null while `peer` does not know the state of the cluster. */
-  accepting(): Promise<boolean | null>;
-  close(): void;
-}
-
-function copyClient(layout: Layout): CopyClient {
-  const ipc = ipcClient(layout.shadowSocket, tokenFileOf(layout.shadowSocket));
-  return {
-    async copy(spoolId, sizeBytes, bytes) {
-      const request: ShadowCalls['copy'] = { spoolId, sizeBytes, bytes };
-      const limitMs = COPY_MS + sizeBytes / COPY_BYTES_PER_MS;
-      let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<'none'>((resolve) => {
-        timer = setTimeout(resolve, limitMs, 'none');
-      });
-      const query = ipc.call<CopyReply>('copy', request).then(
-        ({ outcome }) => outcome,
-        () => 'none' as const,
-      );
-      try {
-        return await Promise.race([query, late]);
-      } finally {
-        clearTimeout(timer);
-      }
-    },
-    possible: () => ipc.call<boolean>('possible', null).catch(() => false),
-    accepting: () => ipc.call<boolean | null>('accepting', null).catch(() => null),
-    close: () => ipc.close(),
-  };
+async function requestCopy(peer: IpcClient, request: ShadowCalls['copy']): Promise<CopyReply['outcome']> {
+  const late = Promise.withResolvers<'none'>();
+  const timer = setTimeout(late.resolve, COPY_MS + request.sizeBytes / COPY_BYTES_PER_MS, 'none');
+  const query = peer.call<CopyReply>('copy', request).then(
+    ({ outcome }) => outcome,
+    () => 'none' as const,
+  );
+  try {
+    return await Promise.race([query, late.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -1,16 +1,11 @@
 /** Dependencies of the replicated spool, shared by its owner and holder sides. */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-export interface ShadowPorts {
-  readonly settings: Settings;
-  readonly layout: Layout;
-  readonly log: Log;
+export interface ShadowPorts extends ProcessContext {
   readonly cluster: Pick<ClusterPort, 'follow' | 'claimSpool' | 'renewSpool'>;
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   readonly client: Pick<PeerClient, 'request'>;

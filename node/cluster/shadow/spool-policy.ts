@@ -6,7 +6,7 @@
  * power failure it can be empty, and nothing is then accepted until `peer` has rewritten it.
  */
 
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 
@@ -68,12 +68,7 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
   };
 }
 
-/** A null policy deletes the file, which makes the gateway standalone again. */
-export function writeSpoolPolicy(path: string, policy: SpoolPolicy | null): void {
-  if (policy === null) {
-    rmSync(path, { force: true });
-    return;
-  }
+export function writeSpoolPolicy(path: string, policy: SpoolPolicy): void {
   writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: SHOWN_MODE });
   renameSync(`${path}.new`, path);
 }

@@ -78,7 +78,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const isSuperseded = (): boolean => view?.superseded === true;
   const drainTrigger = new DrainTrigger(drain, () => performance.now());
   const reach = copyReach(side);
-  const lost = lostHolders(
+  const checkHolders = lostHolders(
     side.nowNs,
     (node) => reconcile.holderLost(node),
     () => reconcile.compareSoon(),
@@ -121,7 +121,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     await drain.tick().catch((error: Error) => {
       log.error({ error: error.message }, 'messages were not handed over');
     });
-    lost.update(view);
+    checkHolders(view);
     reach.poll();
     restored.poll();
     void holder.takeover.poll(null);

@@ -1,6 +1,7 @@
 /** `GET uncopied`: the messages of a gateway that no other gateway has a copy of. */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { queryJson } from '#node/cluster/peer/link/peer-query.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 
 export const UNCOPIED_TIMEOUT_MS = 1000; // The cluster status waits for it.
@@ -32,15 +33,7 @@ export function uncopiedRoute(ports: {
 }
 
 /** Null when the gateway does not respond, or runs an earlier release. */
-export async function fetchUncopied(
-  client: Pick<PeerClient, 'request'>,
-  node: string,
-): Promise<Uncopied | null> {
-  try {
-    const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS };
-    const { status, body } = await client.request(node, request);
-    return status === 200 ? uncopiedSchema.parse(JSON.parse(body.toString('utf8'))) : null;
-  } catch {
-    return null;
-  }
+export function fetchUncopied(client: Pick<PeerClient, 'request'>, node: string): Promise<Uncopied | null> {
+  const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS };
+  return queryJson(client, node, request, uncopiedSchema);
 }

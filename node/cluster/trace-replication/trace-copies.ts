@@ -11,10 +11,10 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  type ClosableRoute,
   jsonReply,
   type PeerReply,
   type PeerRequest,
-  type PeerRoute,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
@@ -33,12 +33,7 @@ interface JournalCopy {
   at: string | null;
 }
 
-export interface TraceCopies {
-  readonly route: PeerRoute;
-  close(): void;
-}
-
-export function traceCopies(root: string): TraceCopies {
+export function traceCopies(root: string): ClosableRoute {
   const copies = new Map<string, JournalCopy>();
   const pruning = setInterval(() => prune(root, Date.now() - RETENTION_MS, forget), PRUNE_EVERY_MS);
   pruning.unref();

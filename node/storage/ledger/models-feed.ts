@@ -89,10 +89,7 @@ export async function feedModels(
 ): Promise<ModelsFeed> {
   await restoreModels(ledger, models);
   const waiting: { position: bigint; resolve: () => void }[] = [];
-  let firstCaughtUp: () => void = () => {};
-  const caughtUp = new Promise<void>((resolve) => {
-    firstCaughtUp = resolve;
-  });
+  const caughtUp = Promise.withResolvers<void>();
   let head: Head | null = null;
   const from = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
@@ -116,9 +113,9 @@ export async function feedModels(
     if (saves && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
       saving = saving.then(() => save(saveEveryEvents)); // One at a time.
     }
-    if (batch.caughtUp) firstCaughtUp();
+    if (batch.caughtUp) caughtUp.resolve();
   });
-  await Promise.race([caughtUp, subscription.done]);
+  await Promise.race([caughtUp.promise, subscription.done]);
   if (isLarge || models.position - from > LONG_REPLAY_EVENTS) collectGarbage();
   return {
     done: subscription.done,

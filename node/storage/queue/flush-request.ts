@@ -4,11 +4,12 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const RESPONSE_TIMEOUT_MS = 3000; // The SMTP client is waiting. A flush of 100,000 queued messages takes 100 ms.
@@ -22,10 +23,7 @@ export const flushRequestSchema = z.strictObject({ domain: z.string().min(1).max
 
 const flushResponseSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
 
-function put(path: string, value: object): void {
-  writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: FILE_MODE });
-  renameSync(`${path}.tmp`, path);
-}
+const put = (path: string, value: object): void => replaceFile(path, JSON.stringify(value), FILE_MODE);
 
 /**
  * Returns the number of messages being retried, or null if the sender did not respond in time; it flushes once it runs.
@@ -36,11 +34,8 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
   const name = `${randomBytes(8).toString('hex')}${FLUSH_REQUEST_SUFFIX}`;
   const response = join(folder, `${name}${FLUSH_RESPONSE_SUFFIX}`);
   put(join(folder, name), flushRequestSchema.parse({ domain }));
-  for (
-    const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    performance.now() < untilMs;
-    await wait(POLL_MS)
-  ) {
+  const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
+  while (performance.now() < untilMs) {
     try {
       const { waiting } = flushResponseSchema.parse(JSON.parse(readFileSync(response, 'utf8')));
       rmSync(response, { force: true });
@@ -48,6 +43,7 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
+    await wait(POLL_MS);
   }
   return null;
 }

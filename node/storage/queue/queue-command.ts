@@ -7,12 +7,13 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { isQueueId } from './queue-header.ts';
 
@@ -107,9 +108,7 @@ function newCommandFile(layout: Layout, nowMs: number): string {
 /** Leaves a command for the sender without syncing it, for callers that repeat it after a crash. */
 export function dropQueueCommand(layout: Layout, command: QueueCommand, nowMs: number): void {
   const text = JSON.stringify(queueCommandSchema.parse(command));
-  const path = newCommandFile(layout, nowMs);
-  writeFileSync(`${path}.tmp`, text, { mode: FILE_MODE });
-  renameSync(`${path}.tmp`, path);
+  replaceFile(newCommandFile(layout, nowMs), text, FILE_MODE);
 }
 
 /** Returns null when the sender does not respond in time. The command is durable then, and runs before the next delivery. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readIfExists } from '#node/platform/files/read-if-exists.ts';
+import { readSaved } from '#node/platform/files/read-if-exists.ts';
 
 const faultSchema = z.object({
   /** The result type of RFC 8460 §4.3. */
@@ -68,11 +68,5 @@ export function daysWithResults(layout: Layout): string[] {
 
 /** Empty if the file is missing or damaged. */
 export function readTlsResults(layout: Layout, day: string): DayResults {
-  const text = readIfExists(tlsResultsFile(layout, day));
-  if (text === null) return {};
-  try {
-    return daySchema.parse(JSON.parse(text.toString()));
-  } catch {
-    return {};
-  }
+  return readSaved(tlsResultsFile(layout, day), daySchema) ?? {};
 }

@@ -8,21 +8,14 @@
  */
 
 import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { whileUnchanged } from '#node/platform/files/while-unchanged.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -246,7 +239,5 @@ function sidecar(layout: Holds, holdId: string): HeldMail | null {
 
 /** Written by rename, so that a listing never reads a partial file. */
 export function writeSidecar(layout: HoldFolder, held: HeldMail): void {
-  const path = sidecarOf(layout, held.holdId);
-  writeFileSync(`${path}.tmp`, JSON.stringify(held), { mode: FILE_MODE });
-  renameSync(`${path}.tmp`, path);
+  replaceFile(sidecarOf(layout, held.holdId), JSON.stringify(held), FILE_MODE);
 }

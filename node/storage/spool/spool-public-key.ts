@@ -1,9 +1,5 @@
-/**
- * The raw X25519 public key that messages are sealed to. `keys` writes it at its first start, and this waits until
- * then. It changes when a gateway is removed from the cluster, so it is re-read periodically.
- */
-import { readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const WAIT_MS = 60_000; // How long to wait for `keys` at first start. The supervisor then retries.
 const RETRY_MS = 50;
@@ -33,11 +29,6 @@ export async function spoolPublicKey(path: string): Promise<SpoolPublicKey> {
 
 /** Returns null if there is no key yet. */
 function readKey(path: string): Buffer | null {
-  try {
-    const key = readFileSync(path);
-    return key.length === KEY_BYTES ? key : null;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    return null;
-  }
+  const key = readIfExists(path);
+  return key?.length === KEY_BYTES ? key : null;
 }

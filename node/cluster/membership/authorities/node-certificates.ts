@@ -5,6 +5,7 @@
  */
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import type { MemberFiles } from '#consensus/etcd/command-line.ts';
 import { type NodeAuthorities, type SomeAuthorities, trustedOf } from '#domain/cluster/authority-renewal.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
@@ -25,6 +26,16 @@ export const certificateFile = (folder: string, name: NodeCertificate): string =
 export const keyFile = (folder: string, name: NodeCertificate): string => join(folder, `${name}.key`);
 export const authorityFile = (folder: string, name: NodeAuthorityName): string =>
   join(folder, `${name}-ca.crt`);
+
+/** The files that an etcd member is started with. */
+export const etcdFiles = (folder: string): MemberFiles => ({
+  clientCa: authorityFile(folder, 'client'),
+  serverCertificate: certificateFile(folder, 'etcd-server'),
+  serverKey: keyFile(folder, 'etcd-server'),
+  peerCa: authorityFile(folder, 'peer'),
+  peerCertificate: certificateFile(folder, 'etcd-peer'),
+  peerKey: keyFile(folder, 'etcd-peer'),
+});
 
 export const pemOf = (der: Uint8Array): string => new X509Certificate(Buffer.from(der)).toString();
 

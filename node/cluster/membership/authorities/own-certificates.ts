@@ -10,7 +10,6 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { keepFormer } from './former-certificates.ts';
 import { type AuthorityKeys, authorityOf, issueCertificates } from './issue-certificates.ts';
@@ -24,15 +23,9 @@ import {
 
 const RENEW_BEFORE_MS = 60 * 86_400_000;
 
-export interface CertificatePorts {
-  readonly layout: Layout;
-  readonly settings: Settings;
-  readonly keys: AuthorityKeys;
-}
-
 /** Returns true if the certificates or the trusted CAs changed. */
 export async function renewOwnCertificates(
-  { layout, keys }: CertificatePorts,
+  { layout, keys }: { readonly layout: Layout; readonly keys: AuthorityKeys },
   { authorities, renewal }: RenewalState,
   self: ClusterMemberState,
 ): Promise<boolean> {
@@ -44,7 +37,7 @@ export async function renewOwnCertificates(
   const trustChanged = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
   if (isFresh && areIssuedBy(cluster, names, authorities)) return trustChanged;
   keepFormer(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
-  const publicKeys = ensureNodeKeys(cluster, names as readonly NodeCertificate[]);
+  const publicKeys = ensureNodeKeys(cluster, names);
   const hosts = hostsOfMember(self.node, self);
   writeCertificates(cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
   return true;

@@ -7,9 +7,8 @@ import { votes } from '#domain/cluster/gateway-role.ts';
 import { etcdTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
 import { externalQuorum, externalSettings } from './external-etcd.ts';
-import { endpointOf } from './local-etcd.ts';
+import { type EtcdLocation, endpointOf } from './local-etcd.ts';
 
 export const etcdPrefix = (clusterId: string): string => `/sealgate/${clusterId}/`;
 
@@ -40,7 +39,7 @@ export function quorumAccess(
 
 /** Connects as this gateway to the managed or external etcd. Throws ClusterError if the settings do not match. */
 export function memberQuorum(
-  { settings, layout }: { readonly settings: Settings; readonly layout: Layout },
+  { settings, layout }: EtcdLocation,
   file: Pick<ClusterFile, 'clusterId' | 'generation' | 'engine'>,
   endpoints: readonly string[],
 ): EtcdQuorum {

@@ -91,21 +91,18 @@ export async function isLogOf(
   settings: ExternalSettings,
   { clusterId, generation }: { readonly clusterId: string; readonly generation: number },
 ): Promise<boolean> {
-  let same = false;
-  await withChecks(settings, async (keys) => {
-    same = (await ownerOf(keys, `gen${generation}/`)) === clusterId;
-  });
-  return same;
+  return withChecks(settings, async (keys) => (await ownerOf(keys, `gen${generation}/`)) === clusterId);
 }
 
-async function withChecks(
+async function withChecks<T>(
   settings: ExternalSettings,
-  check: (keys: KeyValueQuorum) => Promise<void>,
-): Promise<void> {
+  check: (keys: KeyValueQuorum) => Promise<T>,
+): Promise<T> {
   const keys = access(settings, settings.prefix);
   try {
-    await check(keys);
+    const result = await check(keys);
     await checkWriteAccess(keys);
+    return result;
   } catch (error) {
     if (error instanceof QuorumError || error instanceof EtcdRefusal) throw unusable(settings, error);
     throw error;

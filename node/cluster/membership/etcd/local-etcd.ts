@@ -6,14 +6,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { commandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import {
-  authorityFile,
-  certificateFile,
-  keyFile,
-} from '#node/cluster/membership/authorities/node-certificates.ts';
+import { authorityFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
@@ -78,7 +75,6 @@ export async function startLocalEtcd(
   const folder = etcdFolder(layout, generation);
   const { etcdClient, etcdPeer } = ownAddresses(settings);
   const listen = (port: number): string => `https://${bracketed(etcd.address)}:${port}`;
-  const { cluster } = layout;
   const line = commandLine(version, {
     self: { name: node, peerUrl: etcdPeer },
     members,
@@ -88,14 +84,7 @@ export async function startLocalEtcd(
     listenPeer: listen(etcd.peerPort),
     listenClient: listen(etcd.clientPort),
     clientUrl: etcdClient,
-    files: {
-      clientCa: authorityFile(cluster, 'client'),
-      serverCertificate: certificateFile(cluster, 'etcd-server'),
-      serverKey: keyFile(cluster, 'etcd-server'),
-      peerCa: authorityFile(cluster, 'peer'),
-      peerCertificate: certificateFile(cluster, 'etcd-peer'),
-      peerKey: keyFile(cluster, 'etcd-peer'),
-    },
+    files: etcdFiles(layout.cluster),
     heartbeatMs: etcd.heartbeatMs,
     quotaBytes: etcd.quotaBytes,
     // On a mismatch etcd would block all writes. Our hash chain detects the damage too, without stopping.
@@ -135,7 +124,7 @@ export async function etcdReady(
         `etcd does not answer on ${address}; see ${join(folder, 'etcd.log')}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await wait(POLL_MS);
   }
 }
 

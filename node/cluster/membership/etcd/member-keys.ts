@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { KeyValue } from '#consensus/key-value-quorum.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 export const ALIVE = 'alive/';
 export const NODE = 'node/';
@@ -31,11 +32,7 @@ export const jsonBytes = (value: object): Uint8Array => Buffer.from(JSON.stringi
 
 function parsed<T>(schema: z.ZodType<T>, found: KeyValue | undefined): T | null {
   if (!found) return null;
-  try {
-    return schema.parse(JSON.parse(Buffer.from(found.value).toString('utf8')));
-  } catch {
-    return null;
-  }
+  return schema.safeParse(parseJsonOrNull(Buffer.from(found.value).toString('utf8'))).data ?? null;
 }
 
 export const spoolOf = (found: KeyValue | undefined): SpoolClaim | null => parsed(spoolSchema, found);

@@ -6,6 +6,7 @@
  *   data set aside ─▶ copy, all entries marked committed ─▶ etcd --force-new-cluster ─▶ read ─▶ stop, delete copy
  */
 
+import { once } from 'node:events';
 import { constants } from 'node:fs';
 import { appendFile, cp, mkdir, readdir, readFile, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -19,10 +20,8 @@ import {
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
-  authorityFile,
-  certificateFile,
   ensureNodeKeys,
-  keyFile,
+  etcdFiles,
   writeAuthorities,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
@@ -136,14 +135,7 @@ async function startStandalone(ports: ScratchPorts, folder: string): Promise<str
   const line = commandLine(version, {
     ...{ self, members: [self], state: 'existing', token: 'scratch', dataFolder: join(folder, 'data') },
     ...{ listenPeer: self.peerUrl, listenClient: `https://${client}`, clientUrl: `https://${client}` },
-    files: {
-      clientCa: authorityFile(folder, 'client'),
-      serverCertificate: certificateFile(folder, 'etcd-server'),
-      serverKey: keyFile(folder, 'etcd-server'),
-      peerCa: authorityFile(folder, 'peer'),
-      peerCertificate: certificateFile(folder, 'etcd-peer'),
-      peerKey: keyFile(folder, 'etcd-peer'),
-    },
+    files: etcdFiles(folder),
     ...{ heartbeatMs, quotaBytes, corruptCheck: false },
   });
   const environment = startEnvironment(version, process.arch);
@@ -152,11 +144,8 @@ async function startStandalone(ports: ScratchPorts, folder: string): Promise<str
 }
 
 async function freeAddress(): Promise<string> {
-  const server = createServer();
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, HOST, resolve);
-  });
+  const server = createServer().listen(0, HOST);
+  await once(server, 'listening');
   const { port } = server.address() as { port: number };
   await new Promise((resolve) => server.close(resolve));
   return `${HOST}:${port}`;

@@ -50,9 +50,7 @@ import {
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
 import { etcdSetAside, setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
-import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import { type GatherPorts, gatherFromEtcd, gatherFromGateways } from './gather-survivors.ts';
 import { carrySpools } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
@@ -61,9 +59,7 @@ import { generationOf } from './newer-generation.ts';
 const STOP_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 
 export interface GenerationPorts extends EtcdLocation, GatherPorts {
-  readonly log: Log;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
-  readonly client: Pick<PeerClient, 'request'>;
   readonly file: ClusterFile;
   notify(step: string): void;
   /** Called before the first irreversible step. Throws if the operator has cancelled. */
@@ -132,14 +128,14 @@ interface NewEtcd {
 
 async function beginManaged(ports: GenerationPorts, etcd: NewEtcd): Promise<void> {
   const { layout, file } = ports;
-  const { self, survivors, authorities, also, generation, head } = etcd;
+  const { self, authorities, also } = etcd;
   const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
   const hosts = hostsOfMember(file.node, self);
   const certificates = await issueCertificates(ports.keys, authorities, hosts, publicKeys, Date.now());
   writeCertificates(layout.cluster, certificates);
   writeAuthorities(layout.cluster, authorities, also);
   ports.notify('a new generation: starting a new etcd');
-  await startFirst(ports, self, survivors, generation, head);
+  await startFirst(ports, etcd);
 }
 
 /** Sets the old etcd aside and imports its events beyond the local head. Returns what could not be read, if anything. */
@@ -204,11 +200,9 @@ function withGatewaysOf(
 
 async function startFirst(
   ports: GenerationPorts,
-  { node, etcdClient, etcdPeer }: KnownMember,
-  survivors: readonly KnownMember[],
-  generation: number,
-  head: Head,
+  { self, survivors, generation, head }: NewEtcd,
 ): Promise<void> {
+  const { node, etcdClient, etcdPeer } = self;
   const { layout, file } = ports;
   const { clusterId } = file;
   const members = [{ name: node, peerUrl: etcdPeer }];

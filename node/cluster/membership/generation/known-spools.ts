@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
 import { jsonBytes, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
@@ -18,13 +18,7 @@ const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, '
 
 /** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
 function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
-  const text = readTextIfExists(pathOf(layout));
-  if (text === null) return {};
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    return {};
-  }
+  return readSaved(pathOf(layout), schema) ?? {};
 }
 
 /** Saves the claims in a view that are newer than the known ones. */

@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { queryJson } from '#node/cluster/peer/link/peer-query.ts';
 
 const TIMEOUT_MS = 3000; // Queries run in parallel. Startup must not wait long for machines that are off.
 
@@ -45,15 +46,7 @@ export async function generationOf(
   node: string,
   about = '',
 ): Promise<z.infer<typeof generationResponse> | null> {
-  try {
-    const response = await client.request(node, {
-      method: 'GET',
-      path: `/generation?about=${about}`,
-      timeoutMs: TIMEOUT_MS,
-    });
-    const known = generationResponse.safeParse(JSON.parse(response.body.toString('utf8') || 'null'));
-    return response.status === 200 && known.success ? { ...known.data, node } : null;
-  } catch {
-    return null;
-  }
+  const request = { method: 'GET', path: `/generation?about=${about}`, timeoutMs: TIMEOUT_MS };
+  const response = await queryJson(client, node, request, generationResponse);
+  return response && { ...response, node };
 }

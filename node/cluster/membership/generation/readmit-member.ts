@@ -45,14 +45,8 @@ export async function readmitMember(
   try {
     if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), node);
     const hosts = hostsOfMember(node, member);
-    const issued = await issueCertificates(
-      keys,
-      cluster.authorities,
-      hosts,
-      fromText(publicKeys),
-      ports.nowMs(),
-    );
     const { generation, authorities, members } = cluster;
+    const issued = await issueCertificates(keys, authorities, hosts, fromText(publicKeys), ports.nowMs());
     return {
       kind: 'admitted',
       onChain: await isOnChain(ports.log, head),

@@ -13,7 +13,6 @@ import { alsoTrusted, renewalForWitness } from '#domain/cluster/authority-renewa
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import {
   type AuthorityKeys,
@@ -34,7 +33,7 @@ import {
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { RELEASE, VERSION } from '#node/platform/runtime/version.ts';
-import { errorCode, execute } from '#node/storage/ledger/execute.ts';
+import { errorCode, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { claimToken } from './join-token.ts';
@@ -63,11 +62,11 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     if ('refusal' in claimed) return refused(claimed.refusal);
     const mismatch = checkClockAndVersion(request, atMs);
     if (mismatch) return mismatch;
-    const logFormat = foldStream(logFormatDecider, await ledger.readStream(LOG_FORMAT_STREAM));
+    const logFormat = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM);
     if (request.reads < logFormat) return refused('older-version', VERSION);
     // A gateway admitted now would get only the old key and never the new one.
     if (gateways.removedKeyIsKnown) return refused('busy');
-    const keyStore = foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
+    const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     if (keyStore.move) return refused('busy');
     if (keyStore.home === 'token' && !request.witness && !request.hasToken)
       return refused('no-security-module');
@@ -97,16 +96,11 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
       if (keyStore.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
+      await rememberVersion(quorum, request);
     }
-    if (admitted.role !== 'witness') await rememberVersion(quorum, request);
     const hosts = hostsOfMember(member.node, member);
-    const certificates = await issueCertificates(
-      keys,
-      authorities,
-      hosts,
-      fromText(request.publicKeys),
-      atMs,
-    );
+    const publicKeys = fromText(request.publicKeys);
+    const certificates = await issueCertificates(keys, authorities, hosts, publicKeys, atMs);
     return {
       kind: 'admitted',
       answer: {

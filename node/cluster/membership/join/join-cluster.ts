@@ -45,7 +45,6 @@ import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
@@ -53,7 +52,7 @@ import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type JoinToken, readToken } from './join-token.ts';
-import { joiningFolder, type PendingJoin, pendingJoinFile, pendingJoinSchema } from './pending-join.ts';
+import { joiningFolder, type PendingJoin, pendingJoinFile, readPendingJoin } from './pending-join.ts';
 import { requestJoin } from './request-join.ts';
 
 const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
@@ -90,8 +89,8 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const pending = beginOrResume(layout, settings, token);
   const response = await requestJoin(address, token, requestOf(options, token, pending));
   if (external && !(await isLogOf(external, response))) throw anotherLog(external);
-  const { clusterId, generation, founder, admittedAt, members, role } = response;
-  const { former } = pending;
+  const { clusterId, generation, engine, founder, admittedAt, members, role } = response;
+  const { node, signingKey, former } = pending;
   if (former && former.clusterId !== clusterId)
     refuseSealedMail(
       layout,
@@ -102,21 +101,12 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   installKeys(layout);
   writeCertificates(layout.cluster, fromText(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
-  writeIdentity(layout.ledger, { clusterId, node: pending.node, signingKey: pending.signingKey });
-  const { engine } = response;
-  const known = {
-    format: 1,
-    clusterId,
-    generation,
-    node: pending.node,
-    engine,
-    founder,
-    admittedAt,
-  } as const;
+  writeIdentity(layout.ledger, { clusterId, node, signingKey });
+  const known = { format: 1, clusterId, generation, node, engine, founder, admittedAt } as const;
   const aside = formerHistory(pending, movedTo, clusterId);
   writeClusterFile(layout, { ...NOTHING_PENDING, ...known, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
-  return { node: pending.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
+  return { node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
 }
 
 /** A gateway that has been off since its removal does not know about it yet. */
@@ -163,9 +153,8 @@ function refuseSealedMail(layout: Layout, advice: string): void {
 /** Resumes the join started with this token, or starts a new one. */
 function beginOrResume(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
   const former = readClusterFile(layout);
-  const text = readTextIfExists(pendingJoinFile(layout));
-  const known = text === null ? null : pendingJoinSchema.safeParse(JSON.parse(text));
-  if (known?.success && known.data.tokenId === token.id) return known.data;
+  const known = readPendingJoin(layout);
+  if (known?.tokenId === token.id) return known;
   rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys from another attempt, which no cluster knows.
   const { privateKey } = generateKeyPairSync('ed25519');
   const pending: PendingJoin = {

@@ -9,6 +9,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { NewToken } from '#node/cluster/membership/join-protocol.ts';
 
 const TOKEN_MS = 3_600_000;
@@ -121,11 +122,7 @@ async function deleteExpired(quorum: Pick<KeyValueQuorum, 'txn' | 'range'>, atMs
 }
 
 function recordOf(value: Uint8Array): TokenRecord | null {
-  try {
-    return recordSchema.parse(JSON.parse(Buffer.from(value).toString('utf8')));
-  } catch {
-    return null;
-  }
+  return recordSchema.safeParse(parseJsonOrNull(Buffer.from(value).toString('utf8'))).data ?? null;
 }
 
 const bytes = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(record));

@@ -6,7 +6,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 /** The name and keys, which the cluster may already know. */
-export const pendingJoinSchema = z.strictObject({
+const pendingJoinSchema = z.strictObject({
   format: z.literal(1),
   tokenId: z.string(),
   node: z.string(),
@@ -22,9 +22,13 @@ export type PendingJoin = z.infer<typeof pendingJoinSchema>;
 export const joiningFolder = ({ cluster }: Layout): string => join(cluster, 'joining');
 export const pendingJoinFile = (layout: Layout): string => join(joiningFolder(layout), 'joining.json');
 
+export function readPendingJoin(layout: Layout): PendingJoin | null {
+  const text = readTextIfExists(pendingJoinFile(layout));
+  return text === null ? null : (pendingJoinSchema.safeParse(JSON.parse(text)).data ?? null);
+}
+
 /** True if a join was interrupted after the old log was moved. Startup must not create a new log in its place. */
 export function interruptedJoin(layout: Layout): boolean {
-  const text = readTextIfExists(pendingJoinFile(layout));
-  const started = text === null ? null : pendingJoinSchema.safeParse(JSON.parse(text));
-  return started?.success === true && started.data.movedTo !== null && readClusterFile(layout) === null;
+  const pending = readPendingJoin(layout);
+  return pending !== null && pending.movedTo !== null && readClusterFile(layout) === null;
 }

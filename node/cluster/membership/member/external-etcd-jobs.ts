@@ -5,21 +5,13 @@
  */
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
-import type { KeyRing } from '#consensus/signing.ts';
-import { lockOf, TRIM_JOB, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import { lockOf, TRIM_JOB, type TrimPorts, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-export interface JobPorts {
-  readonly settings: Settings;
+export interface JobPorts extends Omit<TrimPorts, 'root'> {
   readonly quorum: KeyValueQuorum;
-  readonly log: Log;
-  readonly clusterId: string;
-  readonly keys: KeyRing;
   readonly gateways: GatewaysProjection;
-  leads(job: string): Promise<boolean>;
   endLease(node: string): Promise<void>;
 }
 

@@ -9,7 +9,6 @@ import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type AuthorityKeys,
@@ -39,7 +38,7 @@ import {
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember, ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -58,7 +57,7 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
   const { clusterId, node, publicKey } = identity;
   if (readClusterFile(layout))
     throw new ClusterError('already-member', 'This gateway is a member of a cluster.');
-  const known = foldStream(clusterDecider, await ledger.readStream(CLUSTER_STREAM));
+  const known = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
   const { atMs } = meta;
   const { external } = settings.cluster;
   const isExternal = external !== undefined;

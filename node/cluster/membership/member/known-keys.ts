@@ -1,17 +1,11 @@
 /** Replaces the cluster keys that a removed gateway knows. One gateway generates the new keys, and the others load them. */
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
-import {
-  KEY_STORE_STREAM,
-  type KeyStoreState,
-  keyStoreDecider,
-  secretSeries,
-} from '#domain/cluster/master-key-store.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, secretSeries } from '#domain/cluster/master-key-store.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
@@ -49,7 +43,7 @@ export class KnownKeys {
     const isNeeded = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
     if (!isNeeded || last === undefined || !(await this.#ports.leads('key-replacement'))) return;
     const replacement = `after-${removed.length}`;
-    const keyStore = await this.#keyStore();
+    const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     const holders = clusterKeyHolders(members, keyStore);
     await keys.replaceClusterKey({ replacement, series: secretSeries(keyStore, removed.length), holders });
     const atMs = Date.now();
@@ -62,13 +56,10 @@ export class KnownKeys {
 
   /** Loads the series of secrets that another gateway may have started after a removal, so that messages are sealed to it. */
   async #refreshSecrets({ removed }: Formed): Promise<void> {
-    const { gateways, keys } = this.#ports;
+    const { gateways, keys, ledger } = this.#ports;
     if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;
-    await keys.refreshSecrets({ series: secretSeries(await this.#keyStore(), removed.length) });
+    const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
+    await keys.refreshSecrets({ series: secretSeries(keyStore, removed.length) });
     this.#loadedRemovals = removed.length;
-  }
-
-  async #keyStore(): Promise<KeyStoreState> {
-    return foldStream(keyStoreDecider, await this.#ports.ledger.readStream(KEY_STORE_STREAM));
   }
 }

@@ -64,6 +64,5 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
       ),
     recover: (request, meta) => requestGeneration(ports, request, meta),
     details: () => memberDetails(ports),
-    close: async () => {},
   };
 }

@@ -50,21 +50,7 @@ export interface MemberClusterOptions {
   status(): LogStatus;
 }
 
-export interface MemberCluster extends ClusterPort {
-  /** Call when the membership or the log's status has changed. */
-  changed(): void;
-  /** Revokes the lease of a removed gateway. */
-  endLease(node: string): Promise<void>;
-  close(): Promise<void>;
-}
-
-export async function memberCluster(options: MemberClusterOptions): Promise<MemberCluster> {
-  const cluster = new RunningMember(options);
-  await cluster.start();
-  return cluster;
-}
-
-class RunningMember implements MemberCluster {
+export class MemberCluster implements ClusterPort {
   readonly #options: MemberClusterOptions;
   readonly #lease: OwnLease;
   readonly #listeners = new Set<(view: ClusterView) => void>();
@@ -80,7 +66,7 @@ class RunningMember implements MemberCluster {
   #isIntroduced = false;
   #closed = false;
 
-  constructor(options: MemberClusterOptions) {
+  private constructor(options: MemberClusterOptions) {
     this.#options = options;
     const { quorum, node, leaseTtlMs, gateways } = options;
     this.#lease = new OwnLease({
@@ -96,13 +82,15 @@ class RunningMember implements MemberCluster {
   }
 
   /** Resolves after the first attempts, or after a short wait if there is no quorum. They are then retried. */
-  async start(): Promise<void> {
-    const first = this.#lease
+  static async start(options: MemberClusterOptions): Promise<MemberCluster> {
+    const cluster = new MemberCluster(options);
+    const first = cluster.#lease
       .start()
-      .then(() => this.#introduce())
-      .then(() => this.#poll());
+      .then(() => cluster.#introduce())
+      .then(() => cluster.#poll());
     await Promise.race([first, wait(START_WAIT_MS, undefined, { ref: false })]);
-    this.#timer = setInterval(() => void this.#poll(), POLL_MS);
+    cluster.#timer = setInterval(() => void cluster.#poll(), POLL_MS);
+    return cluster;
   }
 
   async view(): Promise<ClusterView> {
@@ -165,11 +153,13 @@ class RunningMember implements MemberCluster {
     return withQuorumErrors(this.#lease.leads(job));
   }
 
+  /** Call when the membership or the log's status has changed. */
   changed(): void {
     const view = this.#view();
     for (const listener of this.#listeners) listener(view);
   }
 
+  /** Revokes the lease of a removed gateway. */
   async endLease(of: string): Promise<void> {
     const { quorum } = this.#options;
     const [alive] = (await quorum.range({ key: ALIVE + of })).values;

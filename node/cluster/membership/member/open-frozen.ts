@@ -3,6 +3,7 @@ import type { LogObstacle } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
+import { NO_DETAILS } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -78,20 +79,7 @@ export async function openFrozen(
       readmit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
       remove: refused,
       recover: refused,
-      details: async () => ({
-        ...{
-          engine: [],
-          external: '',
-          room: null,
-          warnings: [],
-          advice: [],
-          engineFault: '',
-          progress: [reason],
-          settling: reason,
-          mayCallOff: false,
-        },
-      }),
-      close: async () => {},
+      details: async () => ({ ...NO_DETAILS, progress: [reason], settling: reason }),
     },
     signers: () => ring.publicKeys(),
     setReason(next) {

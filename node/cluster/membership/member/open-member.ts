@@ -23,6 +23,7 @@ import { newerGeneration } from '#node/cluster/membership/generation/newer-gener
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { pause } from '#node/storage/ledger/client.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { foldLog } from './member-log.ts';
@@ -144,13 +145,7 @@ async function openRecovering(
         log.error({ problem }, 'the new generation has not begun yet');
         notify(`a new generation is being created; retrying after an error: ${problem}`);
       }
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, RETRY_MS);
-        stop.signal.addEventListener('abort', () => {
-          clearTimeout(timer);
-          resolve();
-        });
-      });
+      await pause(RETRY_MS, stop.signal);
     }
   }
 

@@ -28,11 +28,7 @@ export interface LeaseOptions {
 }
 
 export class OwnLease {
-  readonly #quorum: KeyValueQuorum;
-  readonly #node: string;
-  readonly #ttlMs: number;
-  readonly #isMember: (node: string) => boolean;
-  readonly #onChange: () => void;
+  readonly #options: LeaseOptions;
   readonly #mark: AliveMark = { bootId: randomUUID(), host: hostname() };
   #lease: bigint | null = null;
   #untilNs = 0n;
@@ -41,11 +37,7 @@ export class OwnLease {
   #closed = false;
 
   constructor(options: LeaseOptions) {
-    this.#quorum = options.quorum;
-    this.#node = options.node;
-    this.#ttlMs = options.ttlMs;
-    this.#isMember = options.isMember;
-    this.#onChange = options.onChange;
+    this.#options = options;
   }
 
   /** The process.hrtime until which the lease is guaranteed to be valid. */
@@ -66,7 +58,7 @@ export class OwnLease {
   renew(): Promise<void> {
     this.#running ??= this.#renewOnce().finally(() => {
       this.#running = null;
-      if (!this.#closed) this.#timer = setTimeout(() => void this.renew(), this.#ttlMs / RENEWALS);
+      if (!this.#closed) this.#timer = setTimeout(() => void this.renew(), this.#options.ttlMs / RENEWALS);
     });
     if (this.#timer) clearTimeout(this.#timer);
     return this.#running;
@@ -78,13 +70,14 @@ export class OwnLease {
    * twin's lease and is restored, or this gateway would be considered dead.
    */
   async twin(found: KeyValue | undefined): Promise<string | null> {
+    const { quorum, node } = this.#options;
     const lease = this.#lease;
     if (lease === null) return null;
     if (!found) {
-      const key = ALIVE + this.#node;
+      const key = ALIVE + node;
       const compare = [{ key, createRevision: 0n }];
       const value = jsonBytes(this.#mark);
-      await this.#quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] });
+      await quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] });
       return null;
     }
     const mark = aliveOf(found);
@@ -98,6 +91,7 @@ export class OwnLease {
 
   /** Acquires or keeps a job's lock. Returns false if another gateway holds it. Rejects with QuorumError. */
   async leads(job: string): Promise<boolean> {
+    const { quorum, node, isMember } = this.#options;
     if (this.#lease === null) await this.renew();
     const lease = this.#lease;
     if (lease === null) throw new QuorumError('unavailable', 'this gateway has no lease now');
@@ -106,14 +100,14 @@ export class OwnLease {
     const foundIn = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>
       results[0]?.type === 'range' ? results[0].values[0] : undefined;
     // Read first, because a transaction that could write is synced to every member's disk even if it writes nothing.
-    const found = foundIn(await this.#quorum.txn({ compare: [], success: read }));
+    const found = foundIn(await quorum.txn({ compare: [], success: read }));
     const holder = found ? lockHolderOf(found) : null;
-    if (holder === this.#node && found?.lease === lease) return true;
-    if (holder !== null && holder !== this.#node && this.#isMember(holder)) return false;
+    if (holder === node && found?.lease === lease) return true;
+    if (holder !== null && holder !== node && isMember(holder)) return false;
     // The lock is free, or held by a removed gateway, or by this one from before a restart.
-    const taken = await this.#quorum.txn({
+    const taken = await quorum.txn({
       compare: [{ key, modRevision: found?.modRevision ?? 0n }],
-      success: [{ type: 'put', key, value: jsonBytes({ node: this.#node }), lease }],
+      success: [{ type: 'put', key, value: jsonBytes({ node }), lease }],
       failure: read,
     });
     return taken.succeeded || foundIn(taken)?.lease === lease; // A concurrent call on this gateway may have taken it first.
@@ -128,18 +122,19 @@ export class OwnLease {
   }
 
   async #renewOnce(): Promise<void> {
+    const { quorum, node, ttlMs, onChange } = this.#options;
     const sentNs = process.hrtime.bigint();
     try {
-      if (this.#lease !== null) await this.#quorum.keepAlive(this.#lease);
+      if (this.#lease !== null) await quorum.keepAlive(this.#lease);
       else {
-        const { id } = await this.#quorum.grant(this.#ttlMs);
-        const key = ALIVE + this.#node;
+        const { id } = await quorum.grant(ttlMs);
+        const key = ALIVE + node;
         const value = jsonBytes(this.#mark);
-        await this.#quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease: id }] });
+        await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease: id }] });
         this.#lease = id;
       }
-      this.#untilNs = sentNs + BigInt(this.#ttlMs) * 1_000_000n;
-      this.#onChange();
+      this.#untilNs = sentNs + BigInt(ttlMs) * 1_000_000n;
+      onChange();
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
       if (error.code === 'not-found' && this.#lease !== null && !this.#closed) {

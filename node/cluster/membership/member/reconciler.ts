@@ -13,17 +13,19 @@ import type { KeyRing } from '#consensus/signing.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { AuthorityKeys } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { certificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { renewOwnCertificates } from '#node/cluster/membership/authorities/own-certificates.ts';
-import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
   administrationAccess,
   etcdEndpoints,
   quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { EtcdHealth } from '#node/cluster/membership/etcd/etcd-health.ts';
-import { EtcdMembers, namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
+import {
+  EtcdMembers,
+  type EtcdMembersPorts,
+  namedMembers,
+} from '#node/cluster/membership/etcd/etcd-members.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import {
   endpointOf,
@@ -33,30 +35,17 @@ import {
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { KnownKeys } from './known-keys.ts';
-import { AuthorityRenewalJob } from './renew-authorities.ts';
+import { KnownKeys, type KnownKeysPorts } from './known-keys.ts';
+import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
 const STOP_MS = 10_000;
 
-export interface ReconcilerPorts {
-  readonly settings: Settings;
-  readonly layout: Layout;
-  readonly log: Log;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'replaceClusterKey' | 'refreshSecrets'>;
-  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+export interface ReconcilerPorts extends RenewalPorts, KnownKeysPorts, EtcdMembersPorts {
+  readonly keys: RenewalPorts['keys'] & KnownKeysPorts['keys'];
   readonly gateways: GatewaysProjection;
   readonly keyRing: KeyRing;
-  file(): ClusterFile;
-  leads(job: string): Promise<boolean>;
-  /** Revokes the lease of a removed gateway, which might otherwise keep renewing it. */
-  endLease(node: string): Promise<void>;
   /** Called when the certificates have changed and new connections must use them. */
   renewAccess(): void;
 }
@@ -102,17 +91,11 @@ export class Reconciler {
 
   start(): void {
     const tick = async (): Promise<void> => {
-      await this.reconcile();
+      this.#running = this.#reconcile();
+      await this.#running;
       if (!this.#closed) this.#timer = setTimeout(() => void tick(), POLL_MS);
     };
     void tick();
-  }
-
-  reconcile(): Promise<void> {
-    this.#running ??= this.#reconcileOnce().finally(() => {
-      this.#running = null;
-    });
-    return this.#running;
   }
 
   async close(): Promise<void> {
@@ -138,7 +121,7 @@ export class Reconciler {
     return this.#administration.access;
   }
 
-  async #reconcileOnce(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { cluster } = this.#ports.gateways;
     if (cluster.status !== 'formed') return;
     try {
@@ -168,12 +151,12 @@ export class Reconciler {
   }
 
   async #ownMember(cluster: Formed): Promise<void> {
-    const { layout, keys, settings } = this.#ports;
+    const { layout } = this.#ports;
     const file = this.#ports.file();
     const self = cluster.members.find(({ node }) => node === file.node);
     this.#ownStep = '';
     if (!self) return; // This gateway was removed. The others do the rest.
-    if (await renewOwnCertificates({ layout, keys, settings }, cluster, self)) {
+    if (await renewOwnCertificates(this.#ports, cluster, self)) {
       this.#administration?.access.close();
       this.#administration = null;
       this.#ports.renewAccess();

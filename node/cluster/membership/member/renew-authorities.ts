@@ -165,22 +165,18 @@ export class AuthorityRenewalJob {
     if (!other.client) return true; // A new generation has started since, with its own etcd CAs.
     const address = endpointOf(witness.etcdClient);
     const own = credentialsOf(layout, 'etcd-root');
+    const acceptsOther = async (): Promise<boolean> =>
+      acceptsCredentials(address, await this.#administratorOf(self, { ...authorities, ...other }));
     switch (step) {
       case 'trust':
-        return acceptsCredentials(address, await this.#administratorOf(self, { ...authorities, ...other }));
+        return acceptsOther();
       case 'issue':
         return acceptsCredentials(address, {
           ...own,
           ca: pemOf(fromBase64Url(authorities.client.certificate)),
         });
       case 'retire':
-        return (
-          (await acceptsCredentials(address, own)) &&
-          !(await acceptsCredentials(
-            address,
-            await this.#administratorOf(self, { ...authorities, ...other }),
-          ))
-        );
+        return (await acceptsCredentials(address, own)) && !(await acceptsOther());
     }
   }
 

@@ -19,7 +19,7 @@ import {
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpools } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
-import { settleAside } from '#node/cluster/membership/generation/settle-aside.ts';
+import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
@@ -32,7 +32,7 @@ import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
 import { memberAdministration } from './member-administration.ts';
-import { memberCluster } from './member-cluster.ts';
+import { MemberCluster } from './member-cluster.ts';
 import { caughtUp, localLog, peerLog, refuseOtherKey } from './member-log.ts';
 import { MembershipJobs } from './membership-jobs.ts';
 import { publishOwnAddress } from './publish-address.ts';
@@ -91,7 +91,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   onFormat(); // Events also arrive while the log is opening.
   await caughtUp(log, BigInt(file.admittedAt), logger, stop.signal);
   refuseOtherKey(identity, ring);
-  const cluster = await memberCluster({
+  const cluster = await MemberCluster.start({
     quorum,
     gateways: ring.gateways,
     clusterId: file.clusterId,
@@ -108,44 +108,36 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if (file.removed !== '' || replicationParams(file, ring).key !== opened.key) reopen();
   };
   const keys = keysClient(layout);
-  const reconciler = new Reconciler({
+  const ports = {
     settings,
     layout,
     log: logger,
     keys,
+    ledger,
+    quorum,
     gateways: ring.gateways,
     keyRing: ring.ring,
     file: () => file,
-    leads: (job) => cluster.leads(job),
-    endLease: (of) => cluster.endLease(of),
+    leads: (job: string) => cluster.leads(job),
+    endLease: (of: string) => cluster.endLease(of),
+  };
+  const reconciler = new Reconciler({
+    ...ports,
     renewAccess() {
       if (file.engine === 'own') quorum.renew(credentialsOf(layout, 'etcd-client'));
       client.redial();
     },
-    ledger,
   });
   const jobs =
     file.engine === 'external'
-      ? new ExternalEtcdJobs({
-          ...{ settings, quorum, log: logger, clusterId: file.clusterId, keys: ring.ring },
-          gateways: ring.gateways,
-          leads: (job) => cluster.leads(job),
-          endLease: (of) => cluster.endLease(of),
-        })
+      ? new ExternalEtcdJobs({ ...ports, clusterId: file.clusterId, keys: ring.ring })
       : null;
-  const administration = memberAdministration({
-    ...{ quorum, ledger, log, keys, reconciler, cluster, client, reopen },
-    settings,
-    keyRing: ring.ring,
-    gateways: ring.gateways,
-    file: () => file,
-    save,
-  });
+  const administration = memberAdministration({ ...ports, log, reconciler, cluster, client, save, reopen });
   const membership = new MembershipJobs({
-    ...{ ledger, log: logger, gateways: ring.gateways, node: file.node },
+    ...ports,
+    node: file.node,
     drained: () => requestDrain(client, file.node),
     seen: async () => seenCluster(await cluster.view(), log.status(), await administration.details()),
-    leads: (job) => cluster.leads(job),
   });
   const settled = settlePending().catch((error: Error) => {
     logger.error({ error: error.message }, 'could not record the pending events of the new generation');
@@ -183,7 +175,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     membership.start();
     if (!file.aside) return;
     const openOld = (folder: string) => localLog(folder, identity);
-    const events = await settleAside({ ledger, log, openOld, nowMs: Date.now }, file.aside);
+    const events = await recordDivergence({ ledger, log, openOld, nowMs: Date.now }, file.aside);
     if (events > 0)
       logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
     save({ ...file, aside: null });

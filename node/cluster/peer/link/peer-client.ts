@@ -8,10 +8,10 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { PeerCertificate } from 'node:tls';
+import { bracketed } from '#node/platform/config/bracketed.ts';
 import { nodeOf } from './peer-identity.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
 import { authoritiesIn, nameOfAuthority } from './trusted-authorities.ts';
@@ -100,9 +100,9 @@ export function peerClient(options: PeerClientOptions): PeerClient {
 }
 
 function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
-  const [host = '', port = ''] = splitAddress(address);
+  const [host, port] = splitAddress(address);
   const newest = authoritiesIn(tls.ca).at(-1);
-  return connect(`https://${isIP(host) === 6 ? `[${host}]` : host}:${port}`, {
+  return connect(`https://${bracketed(host)}:${port}`, {
     ...tls,
     ...(newest ? { servername: nameOfAuthority(newest) } : {}),
     minVersion: 'TLSv1.3',

@@ -1,6 +1,7 @@
 /** Route definitions for the peer server. Each route maps a request from another gateway to a response. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 export interface PeerRequest {
   /** Node id from the client certificate, always a current member. Empty on an open route. */
@@ -27,6 +28,12 @@ export interface PeerRoute {
   handle(request: PeerRequest): Promise<PeerReply>;
 }
 
+/** A route that keeps a connection or files open. */
+export interface ClosableRoute {
+  readonly route: PeerRoute;
+  close(): void;
+}
+
 export function jsonReply(value: unknown, status = 200): PeerReply {
   return {
     status,
@@ -50,9 +57,5 @@ export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffe
 /** Parses the body as JSON. Returns null if it is too long or invalid. */
 export async function jsonBody(body: Readable, bytesMax: number): Promise<unknown> {
   const bytes = await wholeBody(body, bytesMax);
-  try {
-    return bytes && JSON.parse(bytes.toString('utf8'));
-  } catch {
-    return null;
-  }
+  return bytes && parseJsonOrNull(bytes.toString('utf8'));
 }

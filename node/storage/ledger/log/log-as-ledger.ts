@@ -1,5 +1,3 @@
-/** Adapts the local log for `execute`, for commands that the ledger itself issues. */
-import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -8,16 +6,9 @@ export function logAsLedger(
   append: LedgerPort['append'] = (batch, expect) => log.append(batch, { expect }),
 ): Pick<LedgerPort, 'readStream' | 'append' | 'read'> {
   return {
-    async readStream(stream) {
-      const all: StoredEvent[] = [];
-      for await (const event of log.readStream(stream)) all.push(event);
-      return all;
-    },
+    readStream: (stream) => Array.fromAsync(log.readStream(stream)),
     append,
-    async read(from, limit) {
-      const all: StoredEvent[] = [];
-      if (limit > 0) for await (const event of log.read(from, from + BigInt(limit) - 1n)) all.push(event);
-      return all;
-    },
+    read: async (from, limit) =>
+      limit > 0 ? Array.fromAsync(log.read(from, from + BigInt(limit) - 1n)) : [],
   };
 }

@@ -8,13 +8,9 @@ import { constants, createPublicKey, type KeyObject, publicEncrypt, randomBytes,
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import type { Residence } from '#domain/pki/keys/key-record.ts';
-import {
-  candidateGateways,
-  type HsmKeyRoute,
-  hsmKeyRoute,
-  requestHsmOperation,
-} from '#node/cluster/peer/hsm-key-route.ts';
+import { candidateGateways, hsmKeyRoute, requestHsmOperation } from '#node/cluster/peer/hsm-key-route.ts';
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -154,7 +150,7 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
 describe('a cluster gateway that cannot reach the key', () => {
   let server: PeerServer;
   let client: PeerClient;
-  let route: HsmKeyRoute;
+  let route: ClosableRoute;
 
   before(async () => {
     const authority = await scratchAuthority();

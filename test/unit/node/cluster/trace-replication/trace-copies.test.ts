@@ -21,8 +21,9 @@ import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type PushTraces, pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
-import { type TraceCopies, traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
+import { traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const log = pino({ level: 'silent' });
@@ -30,7 +31,7 @@ const log = pino({ level: 'silent' });
 describe('the replica of a trace journal', () => {
   let root: string;
   let journals: string;
-  const holders = new Map<string, TraceCopies>();
+  const holders = new Map<string, ClosableRoute>();
   let alive: string[];
   let asks: number;
   let pushing: PushTraces;
@@ -56,7 +57,7 @@ describe('the replica of a trace journal', () => {
       members: ['a', ...alive].map((node) => ({ node, alive: true, role: 'gateway', site: '' })),
     }) as unknown as ClusterView;
 
-  function holder(node: string): TraceCopies {
+  function holder(node: string): ClosableRoute {
     const known = holders.get(node) ?? traceCopies(join(root, node));
     holders.set(node, known);
     return known;

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
-import { type MemberCluster, memberCluster } from '#node/cluster/membership/member/member-cluster.ts';
+import { MemberCluster } from '#node/cluster/membership/member/member-cluster.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -29,7 +29,7 @@ const running: MemberCluster[] = [];
 
 async function runs(node: string, client = quorum.client()): Promise<MemberCluster> {
   const options = { quorum: client, gateways, clusterId: 'c', node, leaseTtlMs: LEASE_MS };
-  const cluster = await memberCluster({ ...options, status: () => status });
+  const cluster = await MemberCluster.start({ ...options, status: () => status });
   running.push(cluster);
   return cluster;
 }

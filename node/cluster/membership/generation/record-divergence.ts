@@ -12,7 +12,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 type Reader = { read(from: Position, to?: Position): AsyncIterable<StoredEvent> };
 
-export interface AsidePorts {
+export interface DivergencePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly log: Reader;
   openOld(folder: string): Promise<LevelEventLog>;
@@ -20,8 +20,8 @@ export interface AsidePorts {
 }
 
 /** Returns the number of diverged events. Rejects if the divergence could not be recorded. */
-export async function settleAside(
-  ports: AsidePorts,
+export async function recordDivergence(
+  ports: DivergencePorts,
   { folder, node, generation }: NonNullable<ClusterFile['aside']>,
 ): Promise<number> {
   const old = await ports.openOld(folder);
