@@ -3,10 +3,13 @@
  * etcd administrator credentials on a voter. Calls reject with ClusterError, whose code is sent as the IpcError code.
  */
 
+import type { LocalLog } from '#consensus/local-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { Admission, JoinRequest, NewToken } from '#node/cluster/membership/join-protocol.ts';
 import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
+import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { LedgerCalls } from '#node/storage/ledger/wire.ts';
 
 /** An etcd member as etcd reports it. */
@@ -105,4 +108,16 @@ export interface ClusterCalls extends LedgerCalls {
   'cluster.readmit': { node: string; request: ReadmitRequest };
   'cluster.recover': { request: RecoverRequest; meta: CommandMeta };
   'cluster.details': null;
+}
+
+/** An open log and its related services, whether embedded or replicated. */
+export interface OpenedLedger {
+  readonly log: LocalLog;
+  /** Like the log's `append`, but only for formats that all gateways of the cluster can read (format-gate.ts). */
+  readonly append: LedgerPort['append'];
+  readonly cluster: ClusterPort;
+  readonly administration: ClusterAdministration;
+  /** Other gateways whose signatures appear in the log: node id → raw Ed25519 key. */
+  signers(): Readonly<Record<string, Uint8Array>>;
+  close(): Promise<void>;
 }

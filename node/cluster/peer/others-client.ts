@@ -25,11 +25,8 @@ export interface OthersClient {
 
 export function othersClient(layout: Layout): OthersClient {
   const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
-  const call = <Method extends keyof OthersCalls, T>(
-    method: Method,
-    params: OthersCalls[Method],
-    ms: number,
-  ) => withTimeout(ipc.call<T>(method, params), ms);
+  const call = <M extends keyof OthersCalls, T>(method: M, params: OthersCalls[M], limitMs: number) =>
+    withTimeout(ipc.call<T>(method, params), limitMs);
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
       call('trace', { node, question: query, withinMs }, withinMs),

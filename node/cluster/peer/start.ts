@@ -28,8 +28,7 @@ import { generationRoutes } from './generation-routes.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { joinRoute } from './join-route.ts';
 import type { OthersCalls } from './others-wire.ts';
-import { requestTrace, traceRoute } from './trace-routes.ts';
-import { requestWaiting, waitingRoute } from './waiting-routes.ts';
+import { requestTrace, requestWaiting, traceRoute, waitingRoute } from './web-routes.ts';
 
 const RENEWED_POLL_MS = 2000; // The same interval at which `ledger` checks whether the certificates need renewal.
 

@@ -1,16 +1,21 @@
 /** This gateway as the owner of its spool: keeps copies of its messages on other gateways and controls what it may deliver. */
+
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { queueIdOfFile } from '#node/storage/queue/queue-header.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { callGateway, callInBatches } from './call-gateway.ts';
 import { type CopyMaker, copyMaker } from './copy-maker.ts';
 import { Drain } from './drain.ts';
-import { dropMessages } from './drop-messages.ts';
 import { type FencePublisher, fencePublisher } from './fence-file.ts';
 import { GrantNotifier } from './grant-notifier.ts';
 import { shadowModeOf } from './holder-choice.ts';
 import { type HolderNotifier, holderNotifier } from './holder-notifier.ts';
 import { type KeptOriginals, keptOriginals } from './kept-originals.ts';
-import { localMessages } from './local-messages.ts';
+import { localMessages, namesIn } from './local-messages.ts';
 import { MessageRegistry } from './message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
@@ -219,4 +224,22 @@ async function queryAdopted(
     claimants: [...new Set(responses.flatMap((response) => response.claimants))],
     granted: responses.flatMap((response) => response.granted),
   };
+}
+
+/**
+ * Removes the local originals, quarantined parts and queue entries of messages that other gateways took over.
+ *
+ * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
+ */
+function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
+  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolHold]) {
+    for (const name of namesIn(folder)) {
+      if (ids.has(spoolIdIn(name) ?? '')) rmSync(join(folder, name), { force: true });
+    }
+  }
+  for (const name of namesIn(layout.queueReady)) {
+    const queueId = queueIdOfFile(name);
+    if (queueId === null || !ids.has(spoolIdIn(name) ?? '')) continue;
+    dropQueueCommand(layout, { command: 'delete', queueId, by }, nowMs);
+  }
 }

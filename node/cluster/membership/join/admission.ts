@@ -22,8 +22,8 @@ import { type ClusterFile, type KnownMember, knownMemberOf } from '#node/cluster
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { ADMITTED, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
-import type { Admission } from '#node/cluster/membership/join-protocol.ts';
 import {
+  type Admission,
   fromText,
   JOIN_REFUSALS,
   type JoinRefusal,

@@ -1,10 +1,11 @@
 /** ClusterAdministration of a cluster member. */
 import { createHash } from 'node:crypto';
 import type { LocalLog } from '#consensus/local-log.ts';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { rolesAfterAdmission } from '#domain/cluster/voters.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
-import type { ClusterAdministration } from '#node/cluster/administration/port.ts';
+import type { ClusterAdministration, RemoveRequest } from '#node/cluster/administration/port.ts';
 import type { AuthorityKeys } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { readmitMember } from '#node/cluster/membership/generation/readmit-member.ts';
@@ -12,12 +13,13 @@ import { requestGeneration } from '#node/cluster/membership/generation/request-g
 import { admitMember } from '#node/cluster/membership/join/admission.ts';
 import { issueToken } from '#node/cluster/membership/join/join-token.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { type DrainState, isDrained, requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type DetailsPorts, memberDetails } from './member-details.ts';
 import type { Reconciler } from './reconciler.ts';
-import { removeMember } from './remove-member.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -65,4 +67,45 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
     recover: (request, meta) => requestGeneration(ports, request, meta),
     details: () => memberDetails(ports),
   };
+}
+
+/**
+ * Removes a member permanently. Once the event is recorded, no gateway talks to it and its signatures are no longer
+ * valid. The reconciler then removes its vote and its etcd user, and replaces the cluster key.
+ *
+ * A live gateway must be drained first (node/cluster/shadow/drain.ts). With `force`, the others instead deliver its
+ * messages once it stops responding.
+ *
+ * Rejects with ClusterError or the log's errors.
+ */
+async function removeMember(
+  { ledger, cluster, client }: MemberAdministrationPorts,
+  { member: request, toPair, force }: RemoveRequest,
+  meta: CommandMeta,
+): Promise<void> {
+  const { members, self } = await cluster.view();
+  const member = members.find(({ node, name }) => node === request || name === request);
+  if (!member) throw refusedBecause('unknown-member');
+  if ((member.alive || member.node === self) && member.role !== 'witness' && !force) {
+    const state = await requestDrain(client, member.node);
+    if (state === null || !isDrained(state))
+      throw new ClusterError('mail-under-way', notDrainedMessage(member.name, state));
+  }
+  const command = { type: 'RemoveMember', node: member.node, toPair, at: meta.atMs } as const;
+  const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+  if (done.kind === 'refused') throw refusedBecause(done.refusal);
+}
+
+function notDrainedMessage(name: string, state: DrainState | null): string {
+  const progress =
+    state === null
+      ? 'does not report whether it has messages left'
+      : !state.draining
+        ? `has not handed over its messages (${state.left} are left, and it accepts more)`
+        : `has ${state.left} messages left`;
+  const reason = state?.waitsFor ? `: ${state.waitsFor}` : '';
+  return (
+    `${name} is running and ${progress}${reason}. Both sealgate cluster remove and, on that machine, sealgate cluster leave drain it first; ` +
+    'with --without-drain the others deliver its messages once it stops responding.'
+  );
 }

@@ -31,7 +31,6 @@ import {
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
-import { unavailable, withQuorumErrors } from '#node/storage/ledger/log/quorum-answer.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
 
@@ -311,4 +310,18 @@ async function markTwin(
   } else if (twin === null && known?.lease === lease) {
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
   }
+}
+
+/** Translates quorum failures into errors with the code `no-quorum`, which other processes expect. */
+async function withQuorumErrors<T>(pending: Promise<T>): Promise<T> {
+  try {
+    return await pending;
+  } catch (error) {
+    if (error instanceof QuorumError) throw unavailable(error.message);
+    throw error;
+  }
+}
+
+function unavailable(message: string): Error & { code: string } {
+  return Object.assign(new Error(message), { code: 'no-quorum' });
 }

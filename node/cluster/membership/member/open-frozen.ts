@@ -1,13 +1,12 @@
 /** Opens a read-only ledger for a member that must not append, because a new generation is being created or it was removed. */
-import type { LogObstacle } from '#consensus/event-log.ts';
+import { type Appended, LogError, type LogObstacle, type LogStatus } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
+import type { LocalLog } from '#consensus/local-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
-import { NO_DETAILS } from '#node/cluster/administration/port.ts';
+import { NO_DETAILS, type OpenedLedger } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { frozenLog } from '#node/storage/ledger/log/frozen-log.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
@@ -87,5 +86,36 @@ export async function openFrozen(
       for (const listener of listeners) listener(view());
     },
     close: () => local.close(),
+  };
+}
+
+/**
+ * A read-only view of the log, for a gateway that must not record anything now. It uses the local vault, and rejects
+ * appends with the given reason.
+ */
+function frozenLog(log: LevelEventLog, obstacle: LogObstacle, reason: () => string): LocalLog {
+  return {
+    append: (): Promise<Appended> => Promise.reject(new LogError('no-quorum', reason())),
+    read: (from, to) => log.read(from, to),
+    readPieces: (from, to) => log.readPieces(from, to),
+    readStream: (stream) => log.readStream(stream),
+    subscribe: (from, on) => log.subscribe(from, on),
+    head: () => log.head(),
+    snapshots: log.snapshots,
+    vault: log.vault,
+    checkpoints: log.checkpoints,
+    notices: log.notices,
+    signExport: () => log.signExport(),
+    copy: () => log.copy(),
+    scrub: (options) => log.scrub(options),
+    status: (): LogStatus => ({
+      ...log.status(),
+      mode: 'client',
+      quorumHead: null,
+      writable: false,
+      reason: reason(),
+      obstacle: log.status().obstacle ?? obstacle,
+    }),
+    close: () => log.close(),
   };
 }

@@ -8,8 +8,7 @@
  */
 
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
-import type { RecoverRequest } from '#node/cluster/administration/port.ts';
+import type { OpenedLedger, RecoverRequest } from '#node/cluster/administration/port.ts';
 import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
   type ClusterFile,

@@ -4,11 +4,13 @@
  * It opens without a quorum. A newly joined gateway opens only when its log has reached its own admission, because
  * earlier state is history that no process here may act on.
  */
+
+import { randomUUID } from 'node:crypto';
 import { formLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
 import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
-import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
+import type { OpenedLedger } from '#node/cluster/administration/port.ts';
 import { type ClusterFile, knownMemberOf, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
   credentialsOf,
@@ -20,22 +22,24 @@ import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local
 import { saveSpools } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
+import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { formatReached, gatedAppend, readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
 import { memberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
 import { caughtUp, localLog, peerLog, refuseOtherKey } from './member-log.ts';
 import { MembershipJobs } from './membership-jobs.ts';
-import { publishOwnAddress } from './publish-address.ts';
 import { Reconciler } from './reconciler.ts';
 import { seenCluster } from './seen-members.ts';
 
@@ -292,4 +296,31 @@ async function initialiseQuorum(
   }
   logger.info({ generation, head: String(head.position) }, 'initialised etcd from this log');
   return { ...file, forming: false };
+}
+
+/**
+ * Publishes this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
+ * unchanged, because etcd's certificates and member list contain them (docs/operations/clustering.md, Move a gateway).
+ *
+ * `known` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's errors.
+ */
+async function publishOwnAddress(
+  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
+  settings: Settings,
+  known: ClusterMemberState | undefined,
+  nowMs: number,
+): Promise<boolean> {
+  const { site, peerAddress } = ownAddresses(settings);
+  if (!known || (known.site === site && known.peerAddress === peerAddress)) return false;
+  const { node, etcdClient, etcdPeer } = known;
+  const meta = {
+    requestId: randomUUID(),
+    actor: `node/${node}`,
+    reason: 'its settings name another address',
+    atMs: nowMs,
+  };
+  const addresses = { site, peerAddress, etcdClient, etcdPeer };
+  const command = { type: 'ChangeAddresses', node, ...addresses, at: nowMs } as const;
+  const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+  return done.kind === 'done' && done.events.length > 0;
 }

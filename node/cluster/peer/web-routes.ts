@@ -6,13 +6,42 @@
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { queryText } from '#node/cluster/peer/link/peer-query.ts';
-import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { type ClosableRoute, jsonBody, jsonReply } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
+const REQUEST_BYTES_MAX = 16 * 1024;
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
+
+export function waitingRoute(layout: Layout): ClosableRoute {
+  const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
+  return {
+    route: {
+      method: 'POST',
+      prefix: 'waiting',
+      async handle({ body }) {
+        const query = await jsonBody(body, REQUEST_BYTES_MAX);
+        if (query === null) return { status: 400 };
+        try {
+          return jsonReply(await web.call('waiting', { question: query }));
+        } catch {
+          return { status: 503 }; // `web` is starting, or does not understand a newer version's query.
+        }
+      },
+    },
+    close: () => web.close(),
+  };
+}
+
+export function requestWaiting(
+  client: Pick<PeerClient, 'request'>,
+  { node, question: query, withinMs }: OthersCalls['waiting'],
+): Promise<string | null> {
+  const body = Buffer.from(query);
+  return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs: withinMs });
+}
 
 export function traceRoute(layout: Layout): ClosableRoute {
   const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
