@@ -4,7 +4,7 @@
  * that raises the log's format.
  */
 import { randomUUID } from 'node:crypto';
-import { type Draft, LogError } from '#consensus/event-log.ts';
+import { type Draft, LogError, type StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
@@ -64,12 +64,16 @@ export function readsFormat(): number {
 }
 
 /** A log's current format, from the events in LOG_FORMAT_STREAM. */
-export async function formatReached(log: Pick<LocalLog, 'readStream'>): Promise<number> {
-  return foldStream(logFormatDecider, await Array.fromAsync(log.readStream(LOG_FORMAT_STREAM)));
+export async function formatReached(log: {
+  readStream(stream: string): AsyncIterable<StoredEvent>;
+}): Promise<number> {
+  const stored: StoredEvent[] = [];
+  for await (const event of log.readStream(LOG_FORMAT_STREAM)) stored.push(event);
+  return foldStream(logFormatDecider, stored);
 }
 
 /** Throws if the log's format is too new for this version. */
-export async function refuseNewerLog(log: Pick<LocalLog, 'readStream'>): Promise<void> {
+export async function refuseNewerLog(log: Parameters<typeof formatReached>[0]): Promise<void> {
   const reached = await formatReached(log);
   const reads = readsFormat();
   if (reached <= reads) return;

@@ -1,3 +1,5 @@
+/** Adapts the local log for `execute`, for commands that the ledger itself issues. */
+import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -6,9 +8,16 @@ export function logAsLedger(
   append: LedgerPort['append'] = (batch, expect) => log.append(batch, { expect }),
 ): Pick<LedgerPort, 'readStream' | 'append' | 'read'> {
   return {
-    readStream: (stream) => Array.fromAsync(log.readStream(stream)),
+    async readStream(stream) {
+      const all: StoredEvent[] = [];
+      for await (const event of log.readStream(stream)) all.push(event);
+      return all;
+    },
     append,
-    read: async (from, limit) =>
-      limit > 0 ? Array.fromAsync(log.read(from, from + BigInt(limit) - 1n)) : [],
+    async read(from, limit) {
+      const all: StoredEvent[] = [];
+      if (limit > 0) for await (const event of log.read(from, from + BigInt(limit) - 1n)) all.push(event);
+      return all;
+    },
   };
 }
