@@ -29,7 +29,7 @@ import { type DemoPartner, partnerPort } from './demo-partner.ts';
 import { type MailToRead, readAsPartner } from './read-as-partner.ts';
 
 const TEXT =
-  'Hello,\n\nmany thanks, it came safely, and I could read it.\nThis answer is signed and encrypted, too.\n\nBob\n';
+  'Hello,\n\nThank you, your message arrived safely.\nThis reply is signed and encrypted, too.\n\nBob\n';
 const NO_FIELDS = new Uint8Array(0);
 
 interface Reply {

@@ -94,7 +94,7 @@ describe('the first minute', () => {
     await page.getByText('Status shown to the recipient').waitFor();
     await page.getByRole('status').getByText('Valid signature of the sender: bob@partner.example').waitFor();
     const text = await source();
-    assert.match(text, /This answer is signed and encrypted, too/);
+    assert.match(text, /This reply is signed and encrypted, too/);
     assert.match(text, /^X-Sealgate-Status: .*status=decrypted-verified/ms);
     await shot('try-out-answer');
   });

@@ -149,7 +149,7 @@ async function sendSample(deps: ServiceDeps, technology: 'smime' | 'openpgp'): P
     to: { name: DEMO_PARTNER_NAME, address: to },
     subject: 'Laboratory results',
     messageId: `<${randomUUID()}@example.org>`,
-    text: 'Dear Bob,\n\nhere are the results we spoke about. Only you can read them.\n\nAlice\n',
+    text: 'Dear Bob,\n\nHere are the results we discussed. Only you can read them.\n\nAlice\n',
   }).compile();
   await submit(portOf(deps, 'inside'), DEMO_USER, to, await mail.build());
 }

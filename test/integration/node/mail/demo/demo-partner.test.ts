@@ -158,7 +158,7 @@ describe('the partner replies', () => {
     alice.file('opened.eml', opened);
     const trust = ['-CAfile', 'bob.pem', '-partial_chain', '-purpose', 'smimesign'];
     const text = alice.run(['cms', '-verify', '-in', 'opened.eml', ...trust]).toString();
-    assert.match(text, /This answer is signed and encrypted, too/);
+    assert.match(text, /This reply is signed and encrypted, too/);
   });
 
   it('with OpenPGP to the given key, and GnuPG decrypts and verifies it', async () => {
@@ -187,7 +187,7 @@ describe('the partner replies', () => {
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(answer.toString('latin1'))?.[0];
       const { status, stdout, stderr } = gpg.run(['--decrypt'], armour ?? '');
       assert.equal(status, 0, stderr);
-      assert.match(stdout.toString(), /This answer is signed and encrypted, too/);
+      assert.match(stdout.toString(), /This reply is signed and encrypted, too/);
       assert.match(stderr, /Good signature from "Bob Partner/);
     } finally {
       gpg.close();
