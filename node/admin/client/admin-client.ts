@@ -11,6 +11,7 @@ import { request } from 'node:http';
 import { userInfo } from 'node:os';
 import { TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '#node/admin/server/admin-router.ts';
+import type { InvalidField } from '#node/admin/server/api/invalid-field.ts';
 import {
   AT_HEADER,
   CODE_HEADER,
@@ -25,9 +26,7 @@ const BAD_CREDENTIALS =
   'Incorrect operator name or password. With two-factor authentication, also pass an unused code: --operator-code CODE';
 
 /** A field of a request that failed validation. `field` is its dotted path. */
-export interface InvalidField {
-  readonly field: string;
-  readonly message: string;
+export interface RejectedValue extends InvalidField {
   readonly value?: unknown;
 }
 
@@ -35,8 +34,8 @@ export interface InvalidField {
 export class CommandFailed extends TRPCClientError<AdminRouter> {
   /** The error code, if the gateway refused the request. */
   readonly refusal: string | null;
-  readonly invalid: readonly InvalidField[];
-  constructor(message: string, refusal: string | null = null, invalid: readonly InvalidField[] = []) {
+  readonly invalid: readonly RejectedValue[];
+  constructor(message: string, refusal: string | null = null, invalid: readonly RejectedValue[] = []) {
     super(message);
     Object.setPrototypeOf(this, new.target.prototype); // The base class sets its own.
     this.refusal = refusal;

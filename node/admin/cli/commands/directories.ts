@@ -9,6 +9,7 @@ import {
   type HaltReason,
 } from '#domain/users/directories.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
+import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import {
   arg,
   type CommandContext,
@@ -207,7 +208,7 @@ export const commands: Commands = {
       const issue = result?.error?.issues[0];
       if (issue)
         throw new UsageError(
-          describeInvalid({ field: lookupOption(String(issue.path[0])), message: issue.message }),
+          describeInvalid({ ...invalidField(issue), field: lookupOption(String(issue.path[0])) }),
         );
       const lookup = result?.data ?? null;
       await api.directories.set.mutate({ settings: { ...current, lookup }, reason });

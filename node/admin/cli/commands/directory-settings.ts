@@ -1,5 +1,6 @@
 /** The options of `sealgate directories add` and `update`, and how they change a directory's settings. */
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
+import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { flag, need, option, reason, UsageError, type Values } from '../core/command.ts';
 import { describeInvalid } from '../core/invalid-input.ts';
@@ -88,14 +89,11 @@ export function mergeDirectory(current: DirectorySettings, input: SettingsInput)
     }),
   });
   if (result.success) return result.data;
-  const [issue] = result.error.issues;
-  const setting = String(issue?.path[0] ?? '');
-  const label = OPTION_BY_SETTING[setting] ?? setting;
-  if (issue?.code === 'too_small' && issue.origin === 'number')
-    throw new UsageError(`${label}: at least ${issue.minimum}`);
-  if (issue?.code === 'too_big' && issue.origin === 'number')
-    throw new UsageError(`${label}: at most ${issue.maximum}`);
-  throw new UsageError(describeInvalid({ field: label, message: issue?.message ?? '' }));
+  const problems = result.error.issues.map((issue) => {
+    const setting = String(issue.path[0] ?? '');
+    return describeInvalid({ ...invalidField(issue), field: OPTION_BY_SETTING[setting] ?? setting });
+  });
+  throw new UsageError(problems.join('; '));
 }
 
 /** Undefined if neither `--name` nor `--no-name` was given. */

@@ -1,5 +1,6 @@
-/** Explains a value that a schema rejected. The gateway reports only a field of the request and Zod's message for it. */
-import type { InvalidField } from '#node/admin/client/admin-client.ts';
+/** Explains a value that a schema rejected. */
+import type { RejectedValue } from '#node/admin/client/admin-client.ts';
+import type { Constraint } from '#node/admin/server/api/invalid-field.ts';
 import type { ValueType } from './command.ts';
 import { plural } from './output.ts';
 
@@ -11,42 +12,34 @@ export interface GivenValue {
   readonly type?: ValueType<unknown> | null;
 }
 
-const ZOD_MESSAGE = /^(Invalid [\w -]+(:|\.|$)|Too (big|small):|Unrecognized keys?:)/;
-const LIMIT = /^Too \w+: expected \w+ to (?:be|have) (<=?|>=?|exactly )(\S+)(?: (\w+)s)?$/;
-const BOUNDS: Readonly<Record<string, string>> = {
-  '<': 'less than',
-  '<=': 'at most',
-  '>': 'more than',
-  '>=': 'at least',
-};
+const NUMBER_TYPES: Readonly<Record<string, string>> = { int: 'a whole number', number: 'a number' };
 
-function requirement(message: string, type: GivenValue['type']): string {
-  const choices = type?.choices ?? /expected one of (.*)/.exec(message)?.[1]?.replaceAll('"', '').split('|');
+function requirement(constraint: Constraint, type: GivenValue['type']): string {
+  const choices = type?.choices ?? (constraint.kind === 'choice' ? constraint.values : null);
   if (choices) return `must be one of ${choices.join(', ')}`;
-  const [, sign, limit, unit] = LIMIT.exec(message) ?? [];
-  if (sign) {
-    const bound = BOUNDS[sign] ?? 'exactly';
-    if (unit) return `must have ${bound} ${plural(Number(limit), unit)}`;
-    return `must be ${bound} ${Number(limit) / (type?.factor ?? 1)}`;
+  if (constraint.kind === 'min' || constraint.kind === 'max') {
+    const { kind, limit, inclusive, of } = constraint;
+    const bound = inclusive ? { min: 'at least', max: 'at most' } : { min: 'more than', max: 'less than' };
+    if (of === 'string' || of === 'array')
+      return `must have ${bound[kind]} ${plural(limit, of === 'string' ? 'character' : 'item')}`;
+    return `must be ${bound[kind]} ${limit / (type?.factor ?? 1)}`;
   }
-  if (message.endsWith('received undefined')) return 'is required';
-  if (message.includes('expected int')) return 'must be a whole number';
-  if (message.includes('expected number')) return 'must be a number';
-  const [, keys] = /^Unrecognized keys?: (.*)/.exec(message) ?? [];
-  return keys ? `must not contain ${keys}` : 'is not valid';
+  if (constraint.kind === 'unknown-keys') return `must not contain ${constraint.values.join(', ')}`;
+  if (constraint.kind !== 'type') return 'is not valid';
+  return `must be ${NUMBER_TYPES[constraint.expected] ?? `given, as type ${constraint.expected}`}`;
 }
 
 /** Many options are named differently from their fields, so they are also recognised by their value. */
-function findGiven({ field, value }: InvalidField, given: readonly GivenValue[]): GivenValue | undefined {
+function findGiven({ field, value }: RejectedValue, given: readonly GivenValue[]): GivenValue | undefined {
   const key = field.split('.').findLast((step) => !/^\d+$/.test(step));
   const same = given.filter((one) => value !== undefined && [one.value].flat().includes(value));
   return same.length === 1 ? same[0] : given.find((one) => one.key === key);
 }
 
-/** `--days must be at most 730`. Never repeats the value, which may be a password. A schema's own message is kept. */
-export function describeInvalid(invalid: InvalidField, given: readonly GivenValue[] = []): string {
-  const { field, message } = invalid;
-  if (!ZOD_MESSAGE.test(message)) return `${field}: ${message}`;
+/** `--days must be at most 730`. Never repeats the value, which may be a password. */
+export function describeInvalid(invalid: RejectedValue, given: readonly GivenValue[] = []): string {
+  const { field, message, constraint } = invalid;
+  if (!constraint) return `${field}: ${message}`;
   const { label = field || 'the input', type } = findGiven(invalid, given) ?? {};
-  return `${label} ${requirement(message, type)}`;
+  return `${label} ${requirement(constraint, type)}`;
 }

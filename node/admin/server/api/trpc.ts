@@ -9,6 +9,7 @@ import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { type Actor, AdminRefusal, needsConfirmation, onlyNow, type RefusalCode } from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
+import { invalidField } from './invalid-field.ts';
 import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
 
 const TRPC_CODES: Readonly<Record<RefusalCode, TRPCError['code']>> = {
@@ -39,10 +40,7 @@ const t = initTRPC
     isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
-      const invalid =
-        error.cause instanceof z.ZodError
-          ? error.cause.issues.map((issue) => ({ field: issue.path.join('.'), message: issue.message }))
-          : null;
+      const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(invalidField) : null;
       const message = error.code === 'INTERNAL_SERVER_ERROR' ? 'internal error' : shape.message;
       return {
         ...shape,

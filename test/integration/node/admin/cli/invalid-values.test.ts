@@ -9,7 +9,9 @@ import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
+import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
 
@@ -21,7 +23,7 @@ const server = createServer(async (request, response) => {
   const input = JSON.parse(url.searchParams.get('input') ?? ((await text(request)) || '{}'));
   const schema = ADMIN_PROCEDURES.find(({ name }) => url.pathname === `/trpc/${name}`)?.input;
   const issues = schema instanceof z.ZodType ? schema.safeParse(input).error?.issues : undefined;
-  const invalid = issues?.map(({ path, message }) => ({ field: path.join('.'), message }));
+  const invalid = issues?.map(invalidField);
   const result = { data: { search: keySearchSchema.parse({ sources: [] }) } };
   response.end(JSON.stringify(invalid ? { error: { data: { invalid } } } : { result }));
 });
@@ -56,3 +58,8 @@ for (const [command, sentence] of [
     assert.match(err.trimEnd(), sentence);
   });
 }
+
+it('keeps the message of a schema that explains its own limit', () => {
+  const [issue] = z.object({ file: z.string().max(1, 'too large') }).safeParse({ file: 'ab' }).error!.issues;
+  assert.equal(describeInvalid(invalidField(issue!)), 'file: too large');
+});

@@ -38,8 +38,10 @@ it('reports when a change has paused synchronisation', async () => {
 });
 
 it('names the limit of a numeric option', async () => {
-  await assert.rejects(run('update', ['--every', '1']), { message: '--every: at least 5' });
-  await assert.rejects(run('update', ['--max-removed', '101']), { message: '--max-removed: at most 100' });
+  await assert.rejects(run('update', ['--every', '1']), { message: '--every must be at least 5' });
+  await assert.rejects(run('update', ['--max-removed', '101']), {
+    message: '--max-removed must be at most 100',
+  });
 });
 
 it('advises changing a rule that would match no one, before it explains how to confirm', async () => {

@@ -1,0 +1,42 @@
+/** A validation error as the API reports it: Zod's message, and the constraint as data for clients that phrase it themselves. */
+import { config, type core } from 'zod';
+
+export type Constraint =
+  /** `of` is what is limited: a `number`, or the length of a `string` or `array`. */
+  | { kind: 'min' | 'max'; limit: number; inclusive: boolean; of: string }
+  | { kind: 'type'; expected: string }
+  | { kind: 'choice' | 'unknown-keys'; values: string[] }
+  | { kind: 'union' };
+
+export interface InvalidField {
+  readonly field: string;
+  readonly message: string;
+  /** Null if only the message describes it. */
+  readonly constraint: Constraint | null;
+}
+
+export function invalidField(issue: core.$ZodIssue): InvalidField {
+  return { field: issue.path.join('.'), message: issue.message, constraint: constraintOf(issue) };
+}
+
+function constraintOf(issue: core.$ZodIssue): Constraint | null {
+  const isLimit = issue.code === 'too_small' || issue.code === 'too_big';
+  // A schema that explains its own limit, such as a file size, does it better than a character count.
+  if (isLimit && issue.message !== config().localeError?.(issue as core.$ZodRawIssue)) return null;
+  switch (issue.code) {
+    case 'too_small':
+      return { kind: 'min', limit: Number(issue.minimum), inclusive: !!issue.inclusive, of: issue.origin };
+    case 'too_big':
+      return { kind: 'max', limit: Number(issue.maximum), inclusive: !!issue.inclusive, of: issue.origin };
+    case 'invalid_type':
+      return { kind: 'type', expected: issue.expected };
+    case 'invalid_value':
+      return { kind: 'choice', values: issue.values.map(String) };
+    case 'unrecognized_keys':
+      return { kind: 'unknown-keys', values: issue.keys };
+    case 'invalid_union':
+      return { kind: 'union' };
+    default:
+      return null;
+  }
+}
