@@ -73,17 +73,15 @@ async function makePartner(layout: Layout, atMs: number): Promise<void> {
   const certificate = await certify(publicKey, atMs);
   await writeAtomically(openPgpSecretFile(layout), openPgp.secretKey);
   await writeAtomically(demoOpenPgpFile(layout), openPgp.publicKey);
-  await writeAtomically(
-    smimeSecretFile(layout),
-    Buffer.from(privateKey.export({ format: 'pem', type: 'pkcs8' }) as string),
-  );
+  const pem = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
+  await writeAtomically(smimeSecretFile(layout), Buffer.from(pem));
   await writeAtomically(demoCertificateFile(layout), certificate.der);
 }
 
 /** Issues the certificate from a throwaway CA whose key is discarded. */
 async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certificate> {
   const { privateKey: caKey } = await promisify(generateKeyPair)('ec', { namedCurve: 'prime256v1' });
-  const sign = (...[scheme, tbs]: [Parameters<typeof signWith>[1], Uint8Array]): Promise<Uint8Array> =>
+  const sign = (scheme: Parameters<typeof signWith>[1], tbs: Uint8Array): Promise<Uint8Array> =>
     signWith({ form: 'pkcs8', key: caKey }, scheme, tbs);
   const issuer = await issueRoot(
     {

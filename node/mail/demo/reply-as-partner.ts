@@ -13,8 +13,6 @@ import {
 } from '#domain/formats/mime/compose.ts';
 import { dateText } from '#domain/formats/mime/date-text.ts';
 import { structuredField, textField } from '#domain/formats/mime/header.ts';
-import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme, chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
@@ -23,6 +21,7 @@ import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-usage.ts';
+import { textEntity } from '#node/mail/protect/pipeline/decrypt/payload.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_NAME, DEMO_PARTNER_PGP } from './demo-material.ts';
 import { type DemoPartner, partnerPort } from './demo-partner.ts';
@@ -67,13 +66,7 @@ function outerFields(from: string, to: string, subject: string, atMs: number): U
   ]);
 }
 
-function textEntity(): Uint8Array {
-  const fields = Buffer.concat([
-    structuredField('Content-Type', 'text/plain; charset=utf-8'),
-    structuredField('Content-Transfer-Encoding', 'quoted-printable'),
-  ]);
-  return gather(entityPieces(fields, encodeQuotedPrintable([utf8Bytes(TEXT.replace(/\n/g, '\r\n'))])));
-}
+const replyContent = (): Uint8Array => gather(textEntity('utf-8', [utf8Bytes(TEXT)]));
 
 /** Picks the sender's newest encryption certificate from those in the signature (RFC 8551 §2.5.3). */
 function certificateOf(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
@@ -96,7 +89,7 @@ async function replySmime(
   const port = partnerPort(partner);
   const scheme = chooseScheme(certificate, []);
   if (!scheme) throw new Error('no signature scheme for the demo key');
-  const content = textEntity();
+  const content = replyContent();
   const signature = await signDetached([content], {
     certificate,
     scheme,
@@ -124,7 +117,7 @@ async function replyOpenPgp(
 ): Promise<Uint8Array> {
   if (keys.length === 0) throw notAnswerable('The sender has no OpenPGP key.');
   const { message } = await encryptOpenPgp({
-    content: textEntity(),
+    content: replyContent(),
     recipients: keys.map((publicKey) => ({ publicKey, hidden: false })),
     signer: { keyId: 'openpgp', publicKey: partner.openPgp.publicKey, keys: partnerPort(partner) },
     atMs,

@@ -100,6 +100,6 @@ async function collect(stream: SMTPServerDataStream): Promise<Buffer> {
 
 function envelopeOf(session: SMTPServerSession): { sender: string | null; recipients: string[] } {
   const { mailFrom, rcptTo } = session.envelope;
-  const sender = mailFrom === false ? null : mailFrom.address;
-  return { sender: sender === '' ? null : sender, recipients: rcptTo.map((recipient) => recipient.address) };
+  const sender = mailFrom === false || mailFrom.address === '' ? null : mailFrom.address;
+  return { sender, recipients: rcptTo.map(({ address }) => address) };
 }

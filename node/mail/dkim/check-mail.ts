@@ -93,19 +93,14 @@ function resultsText(hostname: string, parts: readonly string[]): string {
 
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
 
-interface DnsBudget {
-  resolve(name: string, type: string): Promise<unknown>;
-  /** Whether at least one query went unanswered. */
-  hasFailures(): boolean;
-}
-
-function dnsBudget(fetch: Ports): DnsBudget {
+function dnsBudget(fetch: Ports) {
   const endsAt = performance.now() + TOTAL_TIMEOUT_MS;
   let queries = 0;
   let hasFailed = false;
   return {
+    /** Whether at least one query went unanswered. */
     hasFailures: () => hasFailed,
-    async resolve(name, type = 'A') {
+    async resolve(name: string, type = 'A'): Promise<unknown> {
       const remainingMs = Math.round(Math.min(QUERY_TIMEOUT_MS, endsAt - performance.now()));
       queries += 1;
       if (remainingMs <= 0 || queries > QUERIES_MAX) {

@@ -1,7 +1,7 @@
 /** Buffers an outgoing message so that it can be read twice: its signature precedes the body, which must be hashed first. */
 import { createHash } from 'node:crypto';
 import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface MailParts {
@@ -27,26 +27,15 @@ export function partsOf(
   const end = headerEnd(start, whole.sizeBytes);
   const header = end < 0 ? null : parseHeader(start.subarray(0, end), 0);
   if (!header) return { whole, parts: null };
-  const { sizeBytes } = whole;
-  const rest: Octets = {
-    sizeBytes: sizeBytes - end,
-    slice: (from, to) => whole.slice(end + from, end + to),
-    chunks: (from = 0, to = sizeBytes - end) => whole.chunks(end + from, end + to),
-  };
+  const rest = windowOf(whole, end, whole.sizeBytes);
   let hash: Promise<string> | null = null;
-  return {
-    whole,
-    parts: {
-      header,
-      rest,
-      bodyHash() {
-        hash ??= hashOf(
-          rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : octetsOf(start).chunks(0, 0),
-        );
-        return hash;
-      },
-    },
-  };
+  function bodyHash(): Promise<string> {
+    hash ??= hashOf(
+      rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : octetsOf(start).chunks(0, 0),
+    );
+    return hash;
+  }
+  return { whole, parts: { header, rest, bodyHash } };
 }
 
 function headerEnd(start: Buffer, sizeBytes: number): number {

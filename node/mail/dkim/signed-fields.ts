@@ -3,7 +3,8 @@
  *
  * An oversigned field is listed once more than it occurs, so that an attacker cannot prepend another instance (§8.15).
  */
-import type { Header, HeaderField } from '#domain/formats/mime/header.ts';
+import type { Header } from '#domain/formats/mime/header.ts';
+import { latin1Text } from '#domain/formats/mime/text.ts';
 
 /** Oversigned even when absent. */
 const OVERSIGNED = ['From', 'Reply-To', 'Subject', 'Date', 'To', 'Cc', 'Message-ID'];
@@ -34,12 +35,7 @@ export interface SignedFields {
 }
 
 export function signedFields({ fields }: Header, extraNames: readonly string[] = []): SignedFields {
-  const byName = new Map<string, HeaderField[]>();
-  for (const field of fields) {
-    const same = byName.get(field.key);
-    if (same) same.push(field);
-    else byName.set(field.key, [field]);
-  }
+  const byName = Map.groupBy(fields, ({ key }) => key);
   const names: string[] = [];
   let text = '';
   const sign = (name: string, more: number): void => {
@@ -55,7 +51,7 @@ export function signedFields({ fields }: Header, extraNames: readonly string[] =
 
 /** The result has no line ending. */
 export function relaxedField(raw: Uint8Array): string {
-  const text = Buffer.from(raw.buffer, raw.byteOffset, raw.length).toString('latin1');
+  const text = latin1Text(raw);
   const colon = text.indexOf(':');
   const name = text.slice(0, colon).trimEnd().toLowerCase();
   const value = text

@@ -102,8 +102,8 @@ export const start: StartProcess = async (context) => {
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
   const quarantineServer = await serveQuarantine(layout, (job) => pool.run(job, 'alone'), commands, log);
-  const portal = settings.portal ? await startPortalBackend(context, deps) : null;
-  const webmail = await startWebmail(context, { ...deps, journal });
+  const portal = settings.portal ? await startPortalBackend(deps) : null;
+  const webmail = await startWebmail({ ...deps, journal });
   shutdown.add(
     await serveHeartbeat(layout.protectHeartbeatSocket, (error) =>
       log.error({ error: error.message }, 'fault'),
@@ -205,21 +205,8 @@ function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
 }
 
 function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
-  const {
-    settings,
-    layout,
-    log,
-    node,
-    hostname,
-    nowMs,
-    models,
-    feed,
-    ledger,
-    cluster,
-    keys,
-    fetch,
-    authority,
-  } = deps;
+  const { settings, layout, log, node, hostname, nowMs } = deps;
+  const { models, feed, ledger, cluster, keys, fetch, authority } = deps;
   const common = { ports: { ledger, keys }, models, node, log, nowMs };
   shutdown.add(startCertificateJobs({ ...common, authority, feed, leads: (job) => cluster.leads(job) }));
   shutdown.add(

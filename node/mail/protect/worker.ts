@@ -30,10 +30,10 @@ const pdf: MakePdf = settings.render
 releaseMemoryWhenIdle([]);
 
 serveJobs<SpooledJob | KeyUpdateJob | OutlineJob>((callMain) => {
-  const pipeline = createPipeline(settings, callMain, pdf);
+  const runPipeline = createPipeline(settings, callMain, pdf);
   const keys = keysClient(settings.layout);
   return (job) => {
     if ('newsOf' in job) return importKeyUpdates(job, Date.now(), callMain);
-    return 'lookAt' in job ? readOutline(job.lookAt, keys) : pipeline.run(job);
+    return 'lookAt' in job ? readOutline(job.lookAt, keys) : runPipeline(job);
   };
 });

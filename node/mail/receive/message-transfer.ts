@@ -3,6 +3,7 @@
  * checkpoints, this can span several connections (RFC 1845).
  */
 
+import { bufferOver } from '#domain/formats/mime/text.ts';
 import { BodyReader } from './body-reader.ts';
 import type { ByteConsumer } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
@@ -35,10 +36,7 @@ class WholeLines implements MessageSink {
   }
 
   push(piece: Uint8Array): Promise<void> | undefined {
-    const octets =
-      this.#rest.length > 0
-        ? Buffer.concat([this.#rest, piece])
-        : Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+    const octets = this.#rest.length > 0 ? Buffer.concat([this.#rest, piece]) : bufferOver(piece);
     const end = octets.lastIndexOf(CRLF);
     if (end === -1 && octets.length <= LINE_BYTES_MAX) {
       this.#rest = octets;
@@ -185,9 +183,13 @@ export class MessageTransfer {
     return open;
   }
 
+  /** The open message, which is started if necessary. */
+  #openFor(transaction: Transaction): OpenMessage {
+    return this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
+  }
+
   takeData(transaction: Transaction, lfEndsLines: boolean): void {
-    const open =
-      this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
+    const open = this.#openFor(transaction);
     const repair = transaction.isFromInside ? repairFor(transaction) : null;
     const lines = { reader: new BodyReader(true, lfEndsLines), repair };
     this.#session.divertTo(dataConsumer(open.sink, lines, () => this.#finish(open)));
@@ -212,7 +214,7 @@ export class MessageTransfer {
     const isLast = match[2] !== undefined;
     let open: OpenMessage | null = null;
     if (rejection === null && transaction !== null) {
-      open = this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
+      open = this.#openFor(transaction);
       this.#chunks ??= { reader: new BodyReader(false), repair: repairFor(transaction) };
     }
     const lines = transaction?.isBinary ? null : this.#chunks;

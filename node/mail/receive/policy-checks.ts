@@ -44,13 +44,8 @@ export function traceConnection(
 ): void {
   if (!rates.take(`traced ${rule}`, connection.peer, 1)) return;
   const { peer, listener } = connection;
-  const record = {
-    event: 'refused',
-    listener,
-    peer,
-    reply: `${reply.code} ${reply.status} ${reply.text}`,
-    rule,
-  };
+  const text = `${reply.code} ${reply.status} ${reply.text}`;
+  const record = { event: 'refused', listener, peer, reply: text, rule };
   journal.write({ atMs: Date.now(), ...record, spoolId: null, sender: null, recipients: [], sizeBytes: 0 });
 }
 

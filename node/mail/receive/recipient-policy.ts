@@ -15,10 +15,15 @@ const policyFile = z.object({
   domains: z.array(z.string()),
   /** After an upgrade, the following fields are missing until `protect` rewrites the file. */
   checks: z.record(z.string(), z.enum(RECIPIENT_CHECKS)).default({}),
+  /** The users of domains that accept mail only for known users. */
   people: z.array(z.string()).default([]),
+  /** Patterns for the recipients that the shared rules serve. */
   ruled: z.array(z.string()).default([]),
+  /** The same for organisations with their own rules, to whose domains the shared rules do not apply. */
   ownRules: z.array(z.object({ domains: z.array(z.string()), ruled: z.array(z.string()) })).default([]),
 });
+
+export type RecipientPolicyFile = z.infer<typeof policyFile>;
 
 interface Snapshot {
   readonly domains: readonly string[];

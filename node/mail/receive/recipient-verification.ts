@@ -50,8 +50,8 @@ export function recipientVerifier(
     const key = address.toLowerCase();
     const known = cache.get(key);
     if (known) return known;
-    const { createRouter: routesBy } = await import('#node/mail/routing/mailer-table.ts');
-    route ??= routesBy(send.routes);
+    const { createRouter } = await import('#node/mail/routing/mailer-table.ts');
+    route ??= createRouter(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
     // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.way.kind === 'mx' && !spec.way.isNamed) return 'unsure';
@@ -85,12 +85,10 @@ export function recipientVerifier(
     clearTimeout(server.idle);
     const timer = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
-      const { openProbeSession: openQuestionSession } = await import(
-        '#node/mail/smtp-client/probe-session.ts'
-      );
+      const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
       if (!server.session?.isQuiet) {
         server.session?.close();
-        server.session = await openQuestionSession(spec, hostname, send, TIMEOUT_MS);
+        server.session = await openProbeSession(spec, hostname, send, TIMEOUT_MS);
       }
       return await probe(server.session, address, hostname);
     } catch (error) {
@@ -137,11 +135,8 @@ function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationS
 async function probe(session: ProbeSession, address: string, hostname: string): Promise<VerificationResult> {
   const [first = ''] = await repliesTo(session, '', [address]);
   if (resultOf(first) !== 'refused' || ENHANCED.test(first)) return resultOf(first);
-  const postmaster = `postmaster${address.slice(address.lastIndexOf('@'))}`;
-  const [again = '', control = ''] = await repliesTo(session, `postmaster@${hostname}`, [
-    address,
-    postmaster,
-  ]);
+  const recipients = [address, `postmaster${address.slice(address.lastIndexOf('@'))}`];
+  const [again = '', control = ''] = await repliesTo(session, `postmaster@${hostname}`, recipients);
   return control.startsWith('2') ? resultOf(again) : 'unsure';
 }
 

@@ -11,7 +11,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { followCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { followCertificate, type ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
@@ -84,7 +84,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log,
     recipients: recipientPolicyFrom(layout, log),
     verifier,
-    deviceAccess: deviceAccess,
+    deviceAccess,
     wantsCertificates: () =>
       deviceAccess.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
@@ -98,9 +98,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const certificate = await listenerCertificate({ settings, layout, log }, 'receive');
   const peers = new PeerCounts();
   const servers = listeners.map((listener) => new ReceiveServer(listener, certificate.first, context, peers));
-  certificate.onNew((renewed) => {
+  const useCertificate = (renewed: ServerCertificate): void => {
     for (const server of servers) server.useCertificate(renewed);
-  });
+  };
+  certificate.onNew(useCertificate);
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
   await until(REPLICA_WAIT_MS, () => copies.isReady());
   for (const [i, server] of servers.entries()) {
@@ -111,7 +112,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   }
   const stopWatching = makesOwnKey(settings)
     ? followCertificate(layout.receiveTls, log, (own) => {
-        for (const server of servers) server.useCertificate(own);
+        useCertificate(own);
         log.info({}, 'using a certificate from the built-in CA for STARTTLS');
       })
     : certificate.stop;

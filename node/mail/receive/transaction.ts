@@ -45,19 +45,20 @@ export class Transaction {
     context: ReceiveContext,
   ): BeginResult {
     const text = utf8(command);
-    const parsed =
-      text === null ? { ok: false as const, reply: REPLIES.senderSyntax } : parseMail(text, offer);
-    const rejection = parsed.ok ? checkStorage(parsed.value.declaredBytes, context) : parsed.reply;
-    if (parsed.ok && rejection === null) {
-      return {
-        ok: true,
-        reply: REPLIES.senderOk,
-        transaction: new Transaction(parsed.value, session, context),
-      };
-    }
-    const reply = rejection!;
-    traceRejection(context, session, reply, command, null);
-    return { ok: false, reply };
+    const reject = (reply: Reply): BeginResult => {
+      traceRejection(context, session, reply, command, null);
+      return { ok: false, reply };
+    };
+    if (text === null) return reject(REPLIES.senderSyntax);
+    const parsed = parseMail(text, offer);
+    if (!parsed.ok) return reject(parsed.reply);
+    const rejection = checkStorage(parsed.value.declaredBytes, context);
+    if (rejection !== null) return reject(rejection);
+    return {
+      ok: true,
+      reply: REPLIES.senderOk,
+      transaction: new Transaction(parsed.value, session, context),
+    };
   }
 
   /** Empty for the null reverse-path. */
@@ -107,11 +108,8 @@ export class Transaction {
 
   /** Whether a RCPT command names a recipient that was already accepted. */
   hasRecipient(command: Buffer): boolean {
-    const parsed = parseRecipient(
-      utf8(command) ?? '',
-      this.#sender.smtpUtf8,
-      this.#context.settings.hostname,
-    );
+    const { hostname } = this.#context.settings;
+    const parsed = parseRecipient(utf8(command) ?? '', this.#sender.smtpUtf8, hostname);
     return parsed.ok && this.#recipients.has(this.#resolveLocal(parsed.value.address) ?? '');
   }
 

@@ -7,7 +7,7 @@
  * previous routes stay. At startup nothing is sent until it is read, or mail could take the wrong route.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
 import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
@@ -77,18 +77,18 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   function routeOf(
     address: string,
     { cloud }: QueueHeader,
-  ): { way: CloudRoute; direction: Direction } | null {
+  ): { route: CloudRoute; direction: Direction } | null {
     const domain = domainOf(address);
     if (cloud?.test) {
       const test = routes.find(({ name }) => name === cloud.test?.server);
       const isCurrent = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
       const route = isCurrent ? test : { ...UNKNOWN_ROUTE, name: cloud.test.server };
-      return { way: route, direction: route.domains.includes(domain) ? 'in' : 'out' };
+      return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
     }
     const home = routes.find(({ returns, domains }) => returns && domains.includes(domain));
-    if (home) return { way: home, direction: 'in' };
+    if (home) return { route: home, direction: 'in' };
     const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
-    return relay ? { way: relay, direction: 'out' } : null;
+    return relay ? { route: relay, direction: 'out' } : null;
   }
 
   function tlsOf(certificate: CloudRoute['identity'], key: string): ConnectionOptions {
@@ -108,9 +108,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const host = direction === 'in' ? route.host : route.relayHost;
     const user = direction === 'out' ? route.user : null;
     // A new certificate or password also gets new connections.
-    const identity = createHash('sha256')
-      .update(JSON.stringify([route.identity, user]))
-      .digest('hex');
+    const identity = hash('sha256', JSON.stringify([route.identity, user]));
     const key = `cloud/${route.name}/${direction}/${host}:${route.port}/${identity.slice(0, 12)}`;
     return {
       key,
@@ -131,7 +129,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   return {
     before: (others) => (address, requireTls, comesBack, header) => {
       const found = routes.length === 0 || comesBack || !header ? null : routeOf(address, header);
-      return found ? specOf(found.way, found.direction) : others(address, requireTls, comesBack, header);
+      return found ? specOf(found.route, found.direction) : others(address, requireTls, comesBack, header);
     },
     stop,
   };

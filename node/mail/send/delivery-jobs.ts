@@ -71,12 +71,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   const { settlement, fence, finish, log } = ports;
   let heldBytes = 0;
 
-  function jobOf(
-    attempt: Attempt,
-    indices: readonly number[],
-    kept: QueuedMessage | null,
-    { key, tenant }: Pick<DestinationSpec, 'key' | 'tenant'>,
-  ): Job {
+  const jobOf: DeliveryJobs['jobOf'] = (attempt, indices, kept, { key, tenant }) => {
     heldBytes += kept?.heldBytes ?? 0;
     const release = (): void => {
       heldBytes -= kept?.heldBytes ?? 0;
@@ -111,11 +106,15 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
           attempt.unreachable = { key, untilMs };
           ports.onUnreachable(key);
         }
-        const remaining = [...progress.open];
-        const results = remaining.map(() => result);
-        finish(attempt, settlement.answered(attempt, remaining, results, null));
+        finishWith(attempt, progress, result);
       },
     };
+  };
+
+  /** Ends the job without a connection, with one result for all its open recipients. */
+  function finishWith(attempt: Attempt, { open }: Progress, result: DeliveryResult): void {
+    const results = Array.from(open, () => result);
+    finish(attempt, settlement.answered(attempt, [...open], results, null));
   }
 
   async function deliver(
@@ -127,11 +126,8 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   ): Promise<JobResult> {
     const mail = kept ?? (await reopen(attempt));
     if (mail === 'later') {
-      const remaining = [...progress.open];
-      const results = remaining.map(() =>
-        localResult('later', '4.3.0', 'queued message cannot be read at the moment'),
-      );
-      finish(attempt, settlement.answered(attempt, remaining, results, null));
+      const result = localResult('later', '4.3.0', 'queued message cannot be read at the moment');
+      finishWith(attempt, progress, result);
       return 'done';
     }
     const { webmail } = attempt.header;

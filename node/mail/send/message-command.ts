@@ -87,7 +87,7 @@ export async function applyCommand(
   const ended = scheduler.idle(queueId);
   await written;
   if (act === 'hold' && !attempt) return { outcome: 'done' };
-  return { outcome: outcomeOf(journal, { queueId, act, affected, attempt: attempt }, ended) };
+  return { outcome: outcomeOf(journal, { queueId, act, affected, attempt }, ended) };
 }
 
 const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>

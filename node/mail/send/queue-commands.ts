@@ -4,6 +4,7 @@
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {
@@ -74,8 +75,8 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The watcher reports our own removal of the file.
       throw error;
     }
-    const command = parseCommand(text);
-    if (command === null) log.warn('unreadable queue command dropped');
+    const command = queueCommandSchema.safeParse(parseJsonOrNull(text)).data;
+    if (!command) log.warn('unreadable queue command dropped');
     const queuedByMs = backlog.has(name) ? timeOfCommand(name) : Number.POSITIVE_INFINITY;
     const applied = command ? await run(command, queuedByMs) : [];
     if (isStopped) return; // It may be incomplete, and runs again at the next start.
@@ -141,14 +142,6 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
       isStopped = true;
     },
   };
-}
-
-function parseCommand(text: string): QueueCommand | null {
-  try {
-    return queueCommandSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }
 
 /**

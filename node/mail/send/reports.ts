@@ -6,7 +6,7 @@
  */
 
 import { isAscii } from 'node:buffer';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -24,13 +24,13 @@ export type ReportKind = 'failed' | 'delayed' | 'relayed';
 
 export interface ReportedRecipient {
   readonly recipient: EnvelopeRecipient;
-  readonly answer: DeliveryResult;
+  readonly result: DeliveryResult;
 }
 
 export interface Report {
   readonly kind: ReportKind;
   /** The message that is reported on. */
-  readonly about: QueueHeader;
+  readonly header: QueueHeader;
   readonly recipients: readonly ReportedRecipient[];
   readonly nowMs: number;
   /** For a delay notice: when retries end. */
@@ -45,112 +45,104 @@ export interface Original {
   readonly content: Uint8Array | null;
 }
 
-/** Builds the report message, with CRLF line endings. `serial` makes its Message-ID unique; `original` is null if unreadable. */
-export type ComposeReport = (
-  report: Report,
-  serial: string,
-  original: Original | null,
-) => readonly Uint8Array[];
-
 /** Null when the queued message cannot be read. */
 export type OriginalOf = (queueId: string, withContent: boolean) => Promise<Original | null>;
 
-export interface Reports {
-  /**
-   * Durably queues a report for the recipients that require one, and returns its queue id, or null if none does.
-   * `serial` distinguishes a message's reports and is stable if the step is repeated after a crash. Rejects with
-   * `QueueWriteError`.
-   */
-  report(report: Report, serial: string): Promise<string | null>;
-}
+/**
+ * Durably queues a report for the recipients that require one, and returns its queue id, or null if none does.
+ * `serial` distinguishes a message's reports and is stable if the step is repeated after a crash. Rejects with
+ * `QueueWriteError`.
+ */
+export type EnqueueReport = (report: Report, serial: string) => Promise<string | null>;
 
 const NOTIFY_VALUES = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
 
 /** RFC 3461 §4.1: without NOTIFY a failure is reported, and a delay may be. A forged sender gets a bounce only on an operator's command. */
-export function isWanted(kind: ReportKind, about: QueueHeader, recipient: EnvelopeRecipient): boolean {
-  if (about.envelope.sender === null || about.kind !== 'mail') return false;
-  if (about.forgedSender !== undefined && kind !== 'failed') return false;
+export function isWanted(kind: ReportKind, header: QueueHeader, recipient: EnvelopeRecipient): boolean {
+  if (header.envelope.sender === null || header.kind !== 'mail') return false;
+  if (header.forgedSender !== undefined && kind !== 'failed') return false;
   if (recipient.notify === undefined || recipient.notify.length === 0) return kind !== 'relayed';
   return recipient.notify.includes(NOTIFY_VALUES[kind]);
 }
 
-export function createReports(writer: QueueWriter, compose: ComposeReport, originalOf: OriginalOf): Reports {
-  return {
-    async report(report, serial) {
-      const { about } = report;
-      const { sender } = about.envelope;
-      const recipients = report.recipients.filter((entry) => isWanted(report.kind, about, entry.recipient));
-      if (sender === null || recipients.length === 0) return null;
-      // RFC 3461 §4.3: RET applies to failures only.
-      const original = await originalOf(
-        about.queueId,
-        report.kind === 'failed' && about.returnsContent === true,
-      );
-      const pieces = compose({ ...report, recipients }, serial, original);
-      const header: QueueHeader = {
-        v: 1,
-        queueId: `${about.queueId}.${serial}`,
-        spoolId: about.spoolId,
-        envelope: {
-          sender: null,
-          recipients: [{ address: sender, notify: ['NEVER'] }], // RFC 3464 §2: no report about this one
-          body: pieces.every((piece) => isAscii(piece)) ? '7BIT' : '8BITMIME',
-          smtpUtf8: false,
-          requireTls: false,
-          dsn: {},
-        },
-        createdAtMs: report.nowMs,
-        zone: about.zone === 'outside' ? 'inside' : 'outside', // Back to where the message came from.
-        kind: 'dsn',
-        traceId: about.traceId,
-      };
-      await writer.write([{ header, pieces }]);
-      return header.queueId;
-    },
+export function reportEnqueuer(writer: QueueWriter, hostname: string, originalOf: OriginalOf): EnqueueReport {
+  return async (report, serial) => {
+    const { kind, header } = report;
+    const { sender } = header.envelope;
+    const recipients = report.recipients.filter(({ recipient }) => isWanted(kind, header, recipient));
+    if (sender === null || recipients.length === 0) return null;
+    // RFC 3461 §4.3: RET applies to failures only.
+    const original = await originalOf(header.queueId, kind === 'failed' && header.returnsContent === true);
+    const queueId = `${header.queueId}.${serial}`;
+    const pieces = composeReport({ ...report, recipients }, queueId, sender, original, hostname);
+    const reportHeader: QueueHeader = {
+      v: 1,
+      queueId,
+      spoolId: header.spoolId,
+      envelope: {
+        sender: null,
+        recipients: [{ address: sender, notify: ['NEVER'] }], // RFC 3464 §2: no report about this one
+        body: pieces.every((piece) => isAscii(piece)) ? '7BIT' : '8BITMIME',
+        smtpUtf8: false,
+        requireTls: false,
+        dsn: {},
+      },
+      createdAtMs: report.nowMs,
+      zone: header.zone === 'outside' ? 'inside' : 'outside', // Back to where the message came from.
+      kind: 'dsn',
+      traceId: header.traceId,
+    };
+    await writer.write([{ header: reportHeader, pieces }]);
+    return queueId;
   };
 }
 
 /**
- * Composes reports with `buildDsn`.
+ * Builds the report message, with CRLF line endings. Its `queueId` makes its Message-ID unique.
  *
  * An internal sender sees the next hop's reply. An external sender gets a generic text without our server names, and
  * only the id and date of the message, which may have been decrypted here.
  */
-export function reportComposer(hostname: string): ComposeReport {
-  return (report, serial, original) => {
-    const { about } = report;
-    const sender = about.envelope.sender;
-    if (sender === null) throw new Error('a delivery report needs a recipient');
-    const id = createHash('sha256').update(`${about.queueId}.${serial}`).digest('hex').slice(0, 32);
-    const toOutside = about.zone === 'inside';
-    return buildDsn({
-      kind: report.kind,
-      languages: reportLanguages(about.language),
-      reportingMta: hostname,
-      fromDomain: about.reportsFrom,
-      sender,
-      envid: about.envelope.dsn.envid ?? null,
-      arrivalMs: about.createdAtMs,
-      nowMs: report.nowMs,
-      messageId: `<${id}@${hostname}>`,
-      boundary: `dsn-${id}`,
-      original: original === null ? null : parseHeader(original.headerBytes, 0),
-      content: original?.content ?? undefined,
-      // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
-      opened: toOutside || about.envelope.requireTls,
-      own: customTextsFor(report),
-      recipients: report.recipients.map((entry) => dsnRecipient(report, entry, toOutside)),
-    });
-  };
+function composeReport(
+  report: Report,
+  queueId: string,
+  sender: string,
+  original: Original | null,
+  hostname: string,
+): readonly Uint8Array[] {
+  const { header } = report;
+  const id = hash('sha256', queueId).slice(0, 32);
+  const toOutside = header.zone === 'inside';
+  return buildDsn({
+    kind: report.kind,
+    languages: reportLanguages(header.language),
+    reportingMta: hostname,
+    fromDomain: header.reportsFrom,
+    sender,
+    envid: header.envelope.dsn.envid ?? null,
+    arrivalMs: header.createdAtMs,
+    nowMs: report.nowMs,
+    messageId: `<${id}@${hostname}>`,
+    boundary: `dsn-${id}`,
+    original: original === null ? null : parseHeader(original.headerBytes, 0),
+    content: original?.content ?? undefined,
+    // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
+    opened: toOutside || header.envelope.requireTls,
+    own: customTextsFor(report),
+    recipients: report.recipients.map((entry) => dsnRecipient(report, entry, toOutside)),
+  });
 }
 
-const customTextsFor = ({ kind, about: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
+const customTextsFor = ({ kind, header: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
   Object.fromEntries(
     Object.entries(reports).flatMap(([language, texts]) => (texts[kind] ? [[language, texts[kind]]] : [])),
   );
 
-function dsnRecipient(report: Report, entry: ReportedRecipient, toOutside: boolean): DsnRecipient {
-  const { recipient, answer: result } = entry;
+function dsnRecipient(
+  report: Report,
+  { recipient, result }: ReportedRecipient,
+  toOutside: boolean,
+): DsnRecipient {
   const { nextHop = '' } = result;
   // The next hop's reply could reveal the address that is hidden from the sender.
   const isGeneric = toOutside || recipient.knownAs !== undefined;

@@ -80,9 +80,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   const unregistered = new Map<string, number>();
   let ticks = 0;
   let isRegistering = false;
-  const fresh = idQueue();
+  const fresh = new IdQueue();
   /** Retries, which yield to new messages and are admitted in small batches. */
-  const due = idQueue();
+  const due = new IdQueue();
   const settling = new Set<Promise<void>>();
   const unreachable = new Set<string>();
   /** Messages that were seen but may not start yet. */
@@ -165,7 +165,6 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     }
   }
 
-  /** Marks the message as no longer in progress. */
   function markIdle(queueId: string): void {
     inFlight.delete(queueId);
     unregistered.delete(queueId);
@@ -255,23 +254,26 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   /** The connection moves on to the next message while this one is journaled. */
   function finish(attempt: Attempt, settled: Promise<void>): void {
-    const run = (async () => {
-      await settled;
-      attempt.openJobs -= 1;
-      if (attempt.openJobs > 0) return;
-      await settlement.ended(attempt);
-      markIdle(attempt.queueId);
-      calendar.note(attempt.queueId);
-    })();
+    track(settleJob(attempt, settled));
+  }
+
+  async function settleJob(attempt: Attempt, settled: Promise<void>): Promise<void> {
+    await settled;
+    attempt.openJobs -= 1;
+    if (attempt.openJobs > 0) return;
+    await settlement.ended(attempt);
+    markIdle(attempt.queueId);
+    calendar.note(attempt.queueId);
+  }
+
+  function track(run: Promise<void>): void {
     settling.add(run);
     void run.finally(() => settling.delete(run));
   }
 
   function removeExpired(queueId: string, mail: DeferredMessage): void {
     inFlight.set(queueId, null);
-    const run = settlement.expired(stateOf(mail)).finally(() => markIdle(queueId));
-    settling.add(run);
-    void run.finally(() => settling.delete(run));
+    track(settlement.expired(stateOf(mail)).finally(() => markIdle(queueId)));
   }
 
   function takeDue(): void {
@@ -328,27 +330,24 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 }
 
 /** A FIFO queue of ids with constant-time removal. */
-interface IdQueue {
-  readonly length: number;
-  push(id: string): void;
-  next(): string | undefined;
-}
+class IdQueue {
+  #ids: string[] = [];
+  #at = 0;
 
-function idQueue(): IdQueue {
-  let ids: string[] = [];
-  let at = 0;
-  return {
-    get length() {
-      return ids.length - at;
-    },
-    push: (id) => void ids.push(id),
-    next() {
-      const id = ids[at++];
-      if (at >= ids.length) {
-        ids = [];
-        at = 0;
-      }
-      return id;
-    },
-  };
+  get length(): number {
+    return this.#ids.length - this.#at;
+  }
+
+  push(id: string): void {
+    this.#ids.push(id);
+  }
+
+  next(): string | undefined {
+    const id = this.#ids[this.#at++];
+    if (this.#at >= this.#ids.length) {
+      this.#ids = [];
+      this.#at = 0;
+    }
+    return id;
+  }
 }

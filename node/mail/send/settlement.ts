@@ -26,7 +26,7 @@ import type { Connection } from './connections/connection.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import type { StateJournal } from './queue/state-journal.ts';
-import { CANCELLED_TEXTS, isWanted, type ReportKind, type Reports } from './reports.ts';
+import { CANCELLED_TEXTS, type EnqueueReport, isWanted, type ReportKind } from './reports.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
 const FAILED_CHECK = /^5\.7\.2[0-7]$/;
@@ -40,13 +40,12 @@ const ADDRESS_OR_HOST = /\S*@\S*|[\w-]+(?:\.[\w-]+)+/g;
 
 export interface SettlementPorts extends FollowPorts {
   readonly journal: StateJournal;
-  readonly reports: Reports;
+  readonly enqueueReport: EnqueueReport;
   readonly trace: SendTrace;
   readonly delayNoticeAfterMs: number;
   readonly retryPolicyOf: RetryPolicyOf;
   /** How long undeliverable reports to external senders stay on hold. */
   readonly lifetimeMs: number;
-  readonly now: () => number;
   readonly pathOf: (queueId: string) => string;
   readonly spares: SpareKeeper;
 }
@@ -72,7 +71,7 @@ export interface Settlement {
 }
 
 export function settlement(ports: SettlementPorts): Settlement {
-  const { journal, reports, now } = ports;
+  const { journal, progress, now } = ports;
   const checkpoint = attemptCheckpoints(journal, now);
 
   function trace(
@@ -106,19 +105,12 @@ export function settlement(ports: SettlementPorts): Settlement {
     event: SendTraceRecord['event'],
     indices: readonly number[],
     results: readonly DeliveryResult[],
-    { link: connection = null, prefix = '', operator = {} }: TraceDetails = {},
+    { connection = null, prefix = '', operator = {} }: TraceDetails = {},
   ): void {
     const groups = Map.groupBy(indices, (_, n) => `${results[n]?.nextHop ?? ''}\n${results[n]?.text}`);
     for (const [key, group] of groups) {
       const [nextHop = '', text] = key.split('\n');
-      trace(
-        attempt,
-        event,
-        addresses(attempt, group),
-        `${prefix}${text}`,
-        connection ?? { nextHop },
-        operator,
-      );
+      trace(attempt, event, addresses(attempt, group), prefix + text, connection ?? { nextHop }, operator);
     }
   }
 
@@ -133,14 +125,14 @@ export function settlement(ports: SettlementPorts): Settlement {
   ): Promise<boolean> {
     const recipients = indices.map((index, n) => ({
       recipient: recipientAt(attempt, index),
-      answer: results[n] as DeliveryResult,
+      result: results[n] as DeliveryResult,
     }));
     const retryUntilMs = kind === 'delayed' ? attempt.expiresAtMs : null;
     try {
-      const report = { kind, about: attempt.header, recipients, nowMs: now(), retryUntilMs };
-      const queueId = await reports.report(report, serial);
+      const report = { kind, header: attempt.header, recipients, nowMs: now(), retryUntilMs };
+      const queueId = await ports.enqueueReport(report, serial);
       if (queueId !== null)
-        ports.news.notify({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...ordered });
+        progress.notify({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...ordered });
       return true;
     } catch (error) {
       if (!(error instanceof QueueWriteError)) throw error;
@@ -172,14 +164,10 @@ export function settlement(ports: SettlementPorts): Settlement {
   ): Promise<void> {
     attempt.isTried = true;
     const results = connection ? given.map((result) => ({ ...result, nextHop: connection.nextHop })) : given;
-    if (!(await queueFollowUps(ports, attempt, results)))
-      return answered(
-        attempt,
-        indices,
-        indices.map(() => FOLLOW_UP_FAILED),
-        connection,
-        more,
-      );
+    if (!(await queueFollowUps(ports, attempt, results))) {
+      const deferrals = indices.map(() => FOLLOW_UP_FAILED);
+      return answered(attempt, indices, deferrals, connection, more);
+    }
     const [done, doneResults] = withOutcome(indices, results, 'accepted');
     const [failed, failedResults] = withOutcome(indices, results, 'refused');
     const [later, laterResults] = withOutcome(indices, results, 'later');
@@ -187,18 +175,12 @@ export function settlement(ports: SettlementPorts): Settlement {
     trace(attempt, 'delivered', addresses(attempt, done), doneResults[0]?.text ?? '', connection);
     if (connection && !connection.offer.dsn)
       await queueReport(attempt, 'relayed', done, doneResults, `r${serialOf(done)}`);
-    for (const [n, index] of done.entries()) recordResult(attempt, index, doneResults[n] as DeliveryResult);
-    const { queueId } = attempt;
+    recordResults(attempt, done, doneResults);
+    const { queueId, spoolId, then } = attempt.header;
     // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
-    if (done.length > 0 && !attempt.header.then) {
-      ports.news.notify({
-        type: 'delivered',
-        spoolId: attempt.header.spoolId,
-        queueId,
-        to: addresses(attempt, done),
-      });
-    }
-    for (const [n, index] of later.entries()) recordResult(attempt, index, laterResults[n] as DeliveryResult);
+    if (done.length > 0 && !then)
+      progress.notify({ type: 'delivered', spoolId, queueId, to: addresses(attempt, done) });
+    recordResults(attempt, later, laterResults);
     if (attempt.header.unverifiedSender && failedResults.some(isFilterRejection)) attempt.isFiltered = true;
     if (!mayBounce(attempt)) {
       for (const [n, index] of failed.entries()) keep(attempt, index, failedResults[n] as DeliveryResult);
@@ -206,9 +188,8 @@ export function settlement(ports: SettlementPorts): Settlement {
       failed.length > 0 &&
       (await queueReport(attempt, 'failed', failed, failedResults, `f${serialOf(failed)}`))
     ) {
-      traceResults(attempt, 'bounced', failed, failedResults, { link: connection });
-      for (const [n, index] of failed.entries())
-        recordResult(attempt, index, failedResults[n] as DeliveryResult);
+      traceResults(attempt, 'bounced', failed, failedResults, { connection });
+      recordResults(attempt, failed, failedResults);
     }
     // While other recipients are still in progress, these results must be journaled now.
     if ((attempt.openJobs > 1 || more) && done.length + failed.length > 0) await checkpoint(attempt);
@@ -267,15 +248,12 @@ export function settlement(ports: SettlementPorts): Settlement {
       return { ...last, text: responseText, outcome: 'refused', status: text ? '5.7.1' : '4.4.7' };
     });
     const operator = { ...(by ? { by } : {}), ...(reason ? { reason } : {}) };
-    if (act === 'delete') trace(attempt, 'removed', addresses(attempt, indices), '', null, operator);
-    else if (
-      await queueReport(attempt, 'failed', indices, results, `b${indices[0]}`, {
-        bounced: addresses(attempt, indices),
-      })
-    )
-      traceResults(attempt, 'bounced', indices, results, { operator: operator });
+    const affected = addresses(attempt, indices);
+    if (act === 'delete') trace(attempt, 'removed', affected, '', null, operator);
+    else if (await queueReport(attempt, 'failed', indices, results, `b${indices[0]}`, { bounced: affected }))
+      traceResults(attempt, 'bounced', indices, results, { operator });
     else return false;
-    for (const [n, index] of indices.entries()) recordResult(attempt, index, results[n] as DeliveryResult);
+    recordResults(attempt, indices, results);
     return true;
   }
 
@@ -322,7 +300,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     );
     if (!(await queueReport(attempt, 'failed', over, expired, serial))) return false;
     traceResults(attempt, 'bounced', over, expired, { prefix: 'lifetime over: ' });
-    for (const [n, index] of over.entries()) recordResult(attempt, index, expired[n] as DeliveryResult);
+    recordResults(attempt, over, expired);
     return true;
   }
 
@@ -330,7 +308,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     await journal.gone(queueId);
     dropFile(queueId);
     const spoolId = spoolIdIn(queueId);
-    if (spoolId !== null) ports.news.notify({ type: 'gone', spoolId, queueId });
+    if (spoolId !== null) progress.notify({ type: 'gone', spoolId, queueId });
   }
 
   function dropFile(queueId: string): void {
@@ -343,7 +321,7 @@ export function settlement(ports: SettlementPorts): Settlement {
 }
 
 interface TraceDetails {
-  readonly link?: Connection | null;
+  readonly connection?: Connection | null;
   readonly prefix?: string;
   readonly operator?: Pick<SendTraceRecord, 'by' | 'reason'>;
 }
@@ -365,6 +343,14 @@ function suspicionOf({ header, isFiltered }: Attempt): string | null {
 }
 
 const mayBounce = (attempt: Attempt): boolean => !isReport(attempt) && suspicionOf(attempt) === null;
+
+function recordResults(
+  attempt: Attempt,
+  indices: readonly number[],
+  results: readonly DeliveryResult[],
+): void {
+  for (const [n, index] of indices.entries()) recordResult(attempt, index, results[n] as DeliveryResult);
+}
 
 /** Keeps a rejected recipient queued, in case an operator releases the message. */
 function keep(attempt: Attempt, index: number, result: DeliveryResult): void {

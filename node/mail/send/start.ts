@@ -9,7 +9,7 @@
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { type ProgressClient, progressClient } from '#node/cluster/shadow/progress-client.ts';
+import { progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import { createRouter, ownListener, retryPolicyFor } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
@@ -18,32 +18,33 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { queueFileOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
-import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { withReportsSigned } from '#node/storage/queue/reports-to-sign.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
-import { keepSpares, type SpareKeeper } from '#node/storage/spool/spare-files.ts';
+import { keepSpares } from '#node/storage/spool/spare-files.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
-import { type CloudRoutes, openCloudRoutes } from './cloud-routes.ts';
-import { countingSessions, type NoteSession } from './connections/connector.ts';
+import { openCloudRoutes } from './cloud-routes.ts';
+import { countingSessions } from './connections/connector.ts';
 import { type Dial, systemRecords } from './connections/dial.ts';
 import { internetDialler } from './connections/internet.ts';
 import { providersBy } from './destinations/throttle.ts';
-import { openQueueKey } from './queue/queue-key.ts';
+import { type OpenBox, openQueueKey } from './queue/queue-key.ts';
 import { openQueuedMessage } from './queue/queued-message.ts';
 import type { SendTrace } from './queue/send-trace.ts';
-import { openStateJournal, type StateJournal } from './queue/state-journal.ts';
+import { openStateJournal } from './queue/state-journal.ts';
 import { watchedFolder } from './queue/watched-folder.ts';
 import { type CommandRunner, commandRunner, etrnRequestHandler } from './queue-commands.ts';
-import { createReports, type OriginalOf, reportComposer } from './reports.ts';
-import { type Scheduler, scheduler } from './scheduler.ts';
+import { type OriginalOf, reportEnqueuer } from './reports.ts';
+import { scheduler } from './scheduler.ts';
 import { settlement } from './settlement.ts';
 import { daneChecks } from './tls/dane-check.ts';
 import { openTlsStatistics } from './tls/tls-statistics.ts';
 import { startWebmailPoller } from './webmail/poller.ts';
-import { openWebmailRoutes, type WebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
+import { openWebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
 const DRAFT_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
 
@@ -58,11 +59,11 @@ export async function startSending(
   now: () => number,
   customDial?: Dial,
 ): Promise<RunningProcess> {
-  const { layout, log } = context;
+  const { settings, layout, log } = context;
+  const { send, hostname } = settings;
   const shutdown = new ShutdownStack();
   const statistics = shutdown.add(openTlsStatistics(layout, now, log));
   const dial = customDial ?? shutdown.add(internetDialler(context, now, statistics)).dial;
-  const noteSession = countingSessions(statistics);
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // The key must be durable before any message is sealed to it.
   for (const folder of [layout.queueCommands, layout.queueRequests])
@@ -79,10 +80,9 @@ export async function startSending(
     log.error({ error: error.message }, 'cannot write the message trace');
   const traceJournal = shutdown.add(openJournal(layout.trace, 'send', { onError }));
   const writer = shutdown.add(withReportsSigned(queueWriter(layout), layout));
-  const { delayNoticeAfterMs } = context.settings.send;
   const journal = await openStateJournal(layout, log, onBroken, (state) => {
     if (state.delayTold) return state.expiresAtMs; // legacy name
-    return Math.min(state.expiresAtMs, state.queuedAtMs + delayNoticeAfterMs);
+    return Math.min(state.expiresAtMs, state.queuedAtMs + send.delayNoticeAfterMs);
   });
   shutdown.add(journal);
   const trace: SendTrace = (record) => traceJournal.write(record);
@@ -92,27 +92,56 @@ export async function startSending(
   );
   const progress = shutdown.add(progressClient(layout, () => policy.current() !== null));
   shutdown.add(spares);
-  const caFile = context.settings.send.tlsCaFile ?? null;
+  const caFile = send.tlsCaFile ?? null;
   const clouds = await openCloudRoutes({ path: layout.queueCloud, openBox, caFile, log });
   const webmail = await openWebmailRoutes(layout.queueWebmail, openBox, log);
-  const deps = {
-    openBox,
-    journal,
-    writer,
-    spares,
-    news: progress,
-    trace,
-    noteSession,
-    clouds,
-    webmail,
-    dial,
+  const pathOf = (queueId: string): string => `${layout.queueReady}/${queueFileOf(queueId)}`;
+  const settle = settlement({
+    ...{ journal, trace, now, pathOf, spares, progress, log },
+    follow: (mails) =>
+      writer.write(mails.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
+    enqueueReport: reportEnqueuer(writer, hostname, originalReader(pathOf, openBox, log)),
+    retryPolicyOf: retryPolicyFor(send),
+    delayNoticeAfterMs: send.delayNoticeAfterMs,
+    lifetimeMs: send.lifetimeMs,
+  });
+  const linkSettings = {
+    hostname,
+    connectTimeoutMs: send.connectTimeoutMs,
+    idleTimeoutMs: send.idleTimeoutMs,
+    tlsOptionsOf: tlsLevels(caFile),
+    daneChecks: daneChecks(),
   };
-  const { running, runner } = assemble(context, now, deps);
+  const connectionsMax = send.perDestinationMax;
+  const providerOf = providersBy(send.providers, connectionsMax, systemRecords, now);
+  const noteSession = countingSessions(statistics);
+  const nowNs = (): bigint => process.hrtime.bigint();
+  const runLevel = followRunLevel(layout, log);
+  const fence = deliveryFence({ path: layout.sendFence, news: progress, nowNs, log });
+  const common = { journal, settlement: settle, fence, log };
+  const running = scheduler({
+    ...common,
+    isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
+    routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(settings.receive)))),
+    openBox,
+    pathOf,
+    destination: { dial, linkSettings, connectionsMax, providerOf, noteSession, now, log },
+    retry: send,
+    lifetimeMs: send.lifetimeMs,
+    longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
+  });
+  const runner: CommandRunner = commandRunner({
+    ...common,
+    folder: layout.queueCommands,
+    scheduler: running,
+    trace,
+    now,
+  });
   const tryWebmail = (server?: string): void =>
     running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const poller = await startWebmailPoller({
-    ...{ layout, now, log, dial: dialHost, watch: watchedFolder, onBack: tryWebmail },
-    gateway: context.settings.node,
+    ...{ layout, now, log, dial: dialHost, onBack: tryWebmail },
+    gateway: settings.node,
   });
   webmail.follow((file) => {
     poller.update(file);
@@ -152,29 +181,9 @@ async function heartbeatOf({ layout, log }: ProcessContext): Promise<OwnSocket |
   return serveHeartbeat(layout.sendHeartbeatSocket, (error) => log.error({ error: error.message }, 'fault'));
 }
 
-interface SendDeps {
-  readonly openBox: ReturnType<typeof openQueueKey>;
-  readonly journal: StateJournal;
-  readonly writer: QueueWriter;
-  readonly spares: SpareKeeper;
-  readonly news: ProgressClient;
-  readonly trace: SendTrace;
-  readonly dial: Dial;
-  readonly noteSession: NoteSession;
-  readonly clouds: CloudRoutes;
-  readonly webmail: WebmailRoutes;
-}
-
-/** Wires up the scheduler and the command runner, without the folder watchers that feed them. */
-function assemble(
-  context: ProcessContext,
-  now: () => number,
-  { openBox, journal, writer, spares, news: progress, trace, dial, noteSession, clouds, webmail }: SendDeps,
-): { running: Scheduler; runner: CommandRunner } {
-  const { settings, layout, log } = context;
-  const { send, hostname } = settings;
-  const pathOf = (queueId: string): string => `${layout.queueReady}/${queueFileOf(queueId)}`;
-  const originalOf: OriginalOf = async (queueId, withContent) => {
+/** Reads what a delivery report quotes of a queued message. */
+function originalReader(pathOf: (queueId: string) => string, openBox: OpenBox, log: Log): OriginalOf {
+  return async (queueId, withContent) => {
     try {
       const mail = await openQueuedMessage(pathOf(queueId), openBox);
       const headerBytes = mail.headerBytes();
@@ -190,53 +199,6 @@ function assemble(
       return null; // The report is sent without the original.
     }
   };
-  const reports = createReports(writer, reportComposer(hostname), originalOf);
-  const settle = settlement({
-    follow: (mails) =>
-      writer.write(mails.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
-    ...{ journal, reports, trace, now, pathOf, spares, news: progress, log },
-    retryPolicyOf: retryPolicyFor(send),
-    delayNoticeAfterMs: send.delayNoticeAfterMs,
-    lifetimeMs: send.lifetimeMs,
-  });
-  const linkSettings = {
-    hostname,
-    connectTimeoutMs: send.connectTimeoutMs,
-    idleTimeoutMs: send.idleTimeoutMs,
-    tlsOptionsOf: tlsLevels(send.tlsCaFile ?? null),
-    daneChecks: daneChecks(),
-  };
-  const connectionsMax = send.perDestinationMax;
-  const providerOf = providersBy(send.providers, connectionsMax, systemRecords, now);
-  const nowNs = (): bigint => process.hrtime.bigint();
-  const runLevel = followRunLevel(layout, log);
-  const fence = deliveryFence({ path: layout.sendFence, news: progress, nowNs, log });
-  const running = scheduler({
-    isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
-    journal,
-    settlement: settle,
-    fence,
-    routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(context.settings.receive)))),
-    openBox,
-    pathOf,
-    destination: { dial, linkSettings, connectionsMax, providerOf, noteSession, now, log },
-    retry: send,
-    lifetimeMs: send.lifetimeMs,
-    longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
-    log,
-  });
-  const folder = layout.queueCommands;
-  const runner: CommandRunner = commandRunner({
-    fence,
-    folder,
-    journal,
-    scheduler: running,
-    settlement: settle,
-    trace,
-    now,
-    log,
-  });
-  return { running, runner };
 }
 
 /** Removes partial files that a crash left in the queue's incoming folder. */

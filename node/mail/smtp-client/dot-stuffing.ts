@@ -10,13 +10,13 @@ const DOT = 0x2e;
 /** A bare CR or LF, or a line that begins with a dot. */
 const TO_CHANGE = /\r(?!\n)|(?<!\r)\n|\n\./;
 
-export interface DotStuffing {
+export interface ContentEncoder {
   take(piece: Uint8Array): Buffer;
   /** The terminator: a final CRLF if it is missing, and the dot. */
   end(): Buffer;
 }
 
-export function dotStuffing(): DotStuffing {
+export function dotStuffing(): ContentEncoder {
   let last = LF; // The message begins at the start of a line.
 
   function take(piece: Uint8Array): Buffer {

@@ -63,60 +63,54 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
   const { limits, tls } = options;
   try {
     if (options.port === PORT_IN_TLS) {
-      const secured = sessionOver(await handshake(options));
+      const secured = wireOver(await handshake(options));
       expectSuccess(await secured.replies.next(limits.replyMs));
-      return secured.with(await hello(secured, options), limits);
+      return sessionOver(secured, await hello(secured, options), limits);
     }
-    const plain = sessionOver(options.socket);
+    const plain = wireOver(options.socket);
     expectSuccess(await plain.replies.next(limits.replyMs));
     const extensions = await hello(plain, options);
-    if (tls === 'never') return plain.with(extensions, limits);
+    if (tls === 'never') return sessionOver(plain, extensions, limits);
     if (!extensions.has('STARTTLS')) {
       if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
-      return plain.with(extensions, limits);
+      return sessionOver(plain, extensions, limits);
     }
     const reply = await command(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
-      return plain.with(extensions, limits);
+      return sessionOver(plain, extensions, limits);
     }
     plain.replies.detach();
-    const secured = sessionOver(await handshake(options));
-    return secured.with(await hello(secured, options), limits);
+    const secured = wireOver(await handshake(options));
+    return sessionOver(secured, await hello(secured, options), limits);
   } catch (error) {
     options.socket.destroy();
     throw error;
   }
 }
 
-interface Wire {
-  readonly socket: Socket;
-  readonly replies: ReplyReader;
-  write(lines: readonly string[]): void;
-  /** Completes the session with the offered extensions. */
-  with(extensions: Extensions, limits: CommandLimits): SmtpSession;
-}
+/** A session before its extensions are known. */
+type Wire = Pick<SmtpSession, 'socket' | 'replies' | 'write'>;
 
-function sessionOver(socket: Socket): Wire {
-  const replies = replyReader(socket);
-  const wire: Wire = {
+function wireOver(socket: Socket): Wire {
+  return {
     socket,
-    replies,
+    replies: replyReader(socket),
     write(lines) {
       if (socket.writable) socket.write(lines.map((line) => `${line}\r\n`).join(''));
     },
-    with: (extensions, limits) => ({
-      socket,
-      replies,
-      write: wire.write,
-      offered: (extension) => extensions.get(extension) ?? null,
-      logIn: (credentials) =>
-        logIn((line) => command(wire, line, limits.replyMs), extensions.get('AUTH') ?? '', credentials),
-    }),
   };
-  return wire;
+}
+
+function sessionOver(wire: Wire, extensions: Extensions, limits: CommandLimits): SmtpSession {
+  return {
+    ...wire,
+    offered: (extension) => extensions.get(extension) ?? null,
+    logIn: (credentials) =>
+      logIn((line) => command(wire, line, limits.replyMs), extensions.get('AUTH') ?? '', credentials),
+  };
 }
 
 function command(wire: Wire, line: string, timeoutMs: number): Promise<string> {
@@ -124,9 +118,8 @@ function command(wire: Wire, line: string, timeoutMs: number): Promise<string> {
   return wire.replies.next(timeoutMs);
 }
 
-function expectSuccess(reply: string): string {
+function expectSuccess(reply: string): void {
   if (!reply.startsWith('2')) throw new SessionError('reply', 'refused', reply);
-  return reply;
 }
 
 /** Sends EHLO, falling back to HELO without extensions (RFC 5321 §3.2). */

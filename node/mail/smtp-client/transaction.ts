@@ -6,8 +6,9 @@
  * recipients").
  */
 import type { Readable } from 'node:stream';
+import { bufferOver } from '#domain/formats/mime/text.ts';
 import { type DeliveryResult, localResult, resultOfReply } from './delivery-result.ts';
-import { dotStuffing } from './dot-stuffing.ts';
+import { type ContentEncoder, dotStuffing } from './dot-stuffing.ts';
 import type { CommandLimits, SmtpSession } from './session.ts';
 import { SessionError } from './session-error.ts';
 import type { Transmission } from './transmission.ts';
@@ -146,9 +147,6 @@ function commandsFor(
   ];
 }
 
-/** Encodes the content for transmission. */
-type ContentEncoder = ReturnType<typeof dotStuffing>;
-
 const WRONG_SIZE = 'the message size has changed';
 
 /**
@@ -160,7 +158,7 @@ function bdatEncoder(sizeBytes: number): ContentEncoder {
   let remaining = sizeBytes;
   return {
     take(piece) {
-      const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+      const octets = bufferOver(piece);
       const isFirst = remaining === sizeBytes;
       remaining -= octets.length;
       if (remaining < 0) throw new Unreadable(WRONG_SIZE); // The rest would be read as commands.

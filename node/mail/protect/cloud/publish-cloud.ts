@@ -29,7 +29,7 @@ interface Ports {
 export function cloudServersJob({ layout, models, keys }: Ports): Job {
   let published: string | null = null;
 
-  async function publish(): Promise<void> {
+  async function run(): Promise<void> {
     const { version } = models.cloudServers;
     const servers = models.cloudServers.all();
     // No files are needed if no cloud mail server was ever configured.
@@ -46,13 +46,7 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     published = state;
   }
 
-  return {
-    name: 'publish cloud mail servers',
-    intervalMs: POLL_MS,
-    run: publish,
-    runAtStart: true,
-    detached: true,
-  };
+  return { name: 'publish cloud mail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
 const validSecrets = (secrets: CloudWords | undefined) =>

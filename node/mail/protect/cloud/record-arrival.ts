@@ -2,6 +2,7 @@
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -16,29 +17,18 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
 type RequestHandler = (request: string, params: unknown) => Promise<unknown>;
 
 /** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
-export function recordingArrivals(ports: Ports, handle: RequestHandler): RequestHandler {
-  const record = arrivalRecorder(ports);
-  return (request, params) => {
-    const origin = request === 'facts' ? (params as FactsRequest).cloud : undefined;
-    if (origin) record(origin);
-    return handle(request, params);
-  };
-}
-
-function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: CloudOrigin) => void {
+export function recordingArrivals(
+  { models, ledger, node, nowMs, log }: Ports,
+  handle: RequestHandler,
+): RequestHandler {
   const inFlight = new Set<string>();
-  return ({ server, by }) => {
+  function record({ server, by }: CloudOrigin): void {
     const known = models.cloudServers.get(server);
     if (by !== 'tenant' || !known || known.passed.arrival !== undefined || inFlight.has(server)) return;
     inFlight.add(server);
     const at = nowMs();
     const command = { type: 'PassCloudTest', test: 'arrival', at } as const;
-    const meta = {
-      requestId: `arrival|${node}|${server}|${at}`,
-      actor: `node/${node}`,
-      reason: 'a message has arrived',
-      atMs: at,
-    };
+    const meta = nodeMeta(node, `arrival|${node}|${server}|${at}`, 'a message has arrived', at);
     // If the event log is not writable, the next message retries.
     execute(ledger, cloudServerDecider, cloudServerStream(server), command, meta)
       .catch((error: Error) =>
@@ -48,5 +38,11 @@ function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: 
         ),
       )
       .finally(() => inFlight.delete(server));
+  }
+
+  return (request, params) => {
+    const origin = request === 'facts' ? (params as FactsRequest).cloud : undefined;
+    if (origin) record(origin);
+    return handle(request, params);
   };
 }

@@ -1,9 +1,11 @@
 /** The dependencies that most modules of `protect` share. Each module picks the ones it needs. */
 
+import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
@@ -19,6 +21,15 @@ export interface ProtectContext {
   readonly nowMs: () => number;
   readonly log: Log;
 }
+
+/** The audit data of a command that this gateway issues on its own. */
+export function nodeMeta(node: string, requestId: string, reason: string, atMs: number): CommandMeta {
+  return { requestId, actor: `node/${node}`, reason, atMs };
+}
+
+/** The language of the address's mail domain; English for an external address. */
+export const languageOf = ({ people }: Pick<ReadModels, 'people'>, address: string): Language =>
+  people.domainOf(address)?.settings.language ?? 'en';
 
 /** Resolves when the read models include everything that is in the event log now. */
 export async function catchUp({

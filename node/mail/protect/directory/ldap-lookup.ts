@@ -15,7 +15,6 @@ import type {
   DirectoryEntry,
   DirectoryResult,
   DirectorySearch,
-  FetchFailure,
   FetchPort,
 } from '#node/platform/fetch/port.ts';
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
@@ -44,14 +43,7 @@ export interface DirectoryServer
   readonly user: { readonly dn: string; readonly password: string } | null;
 }
 
-/** The directory did not respond, or its response was incomplete. */
-class LookupError extends Error {
-  constructor({ detail }: Pick<FetchFailure, 'detail'>) {
-    super(detail);
-  }
-}
-
-/** The result is keyed by `addressKey`, with null for unknown addresses. Rejects with `LookupError`. */
+/** The result is keyed by `addressKey`, with null for unknown addresses. Rejects if the directory does not respond in full. */
 export async function lookUpUsers(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   server: DirectoryServer,
@@ -61,7 +53,7 @@ export async function lookUpUsers(
   const deadlineMs = performance.now() + totalTimeoutMs;
   const common = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
     const timeoutMs = Math.ceil(deadlineMs - performance.now());
-    if (timeoutMs <= 0) throw new LookupError({ detail: `no answer within ${totalTimeoutMs} ms` });
+    if (timeoutMs <= 0) throw new Error(`no answer within ${totalTimeoutMs} ms`);
     return {
       server: server.server.replace(/\/$/, ''),
       startTls: server.startTls,
@@ -72,7 +64,7 @@ export async function lookUpUsers(
     };
   };
   const base = await baseOf(server.base, common(), fetch);
-  if (typeof base !== 'string') throw new LookupError(base);
+  if (typeof base !== 'string') throw new Error(base.detail);
   const searchBelow = (baseDn: string, filter: string, attributes: readonly string[]) =>
     fetch.searchDirectory({ ...common(), base: baseDn, scope: 'sub', filter, attributes, inPages: true });
   let groupBase = domainAbove(base);
@@ -91,10 +83,8 @@ export async function lookUpUsers(
       `(userPrincipalName=${address})`,
     ]);
   const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
-  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, [
-    ...ATTRIBUTES,
-    ...server.columns,
-  ]);
+  const wantedAttributes = [...ATTRIBUTES, ...server.columns];
+  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, wantedAttributes);
   const entries = await withPrimaryGroups(entriesIn(people), async (filter, attributes) => ({
     kind: 'ok',
     entries: await searchGroups(filter, attributes),
@@ -114,7 +104,7 @@ export async function lookUpUsers(
 }
 
 function entriesIn(result: DirectoryResult): readonly DirectoryEntry[] {
-  if (result.kind !== 'ok') throw new LookupError(result);
+  if (result.kind !== 'ok') throw new Error(result.detail);
   return result.entries;
 }
 
@@ -156,8 +146,7 @@ async function groupsOf(
   let below = [entry.dn, ...addUnseen(textsOf(entry, 'memberOf').map(oneLine))];
   const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
   for (let level = 0; below.length > 0; level += 1) {
-    if (level === LEVELS_MAX)
-      throw new LookupError({ detail: `groups are nested more than ${LEVELS_MAX} levels deep` });
+    if (level === LEVELS_MAX) throw new Error(`groups are nested more than ${LEVELS_MAX} levels deep`);
     const above: string[] = [];
     for (let at = 0; at < below.length; at += NAMES_MAX) {
       const members = below.slice(at, at + NAMES_MAX).map(escapeFilterValue);

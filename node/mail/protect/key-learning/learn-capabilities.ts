@@ -8,7 +8,8 @@
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { partnerDecider } from '#domain/pki/partners/partner.ts';
+import { type PartnerCommand, partnerDecider } from '#domain/pki/partners/partner.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
@@ -19,6 +20,8 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
   readonly outbox: Pick<Outbox, 'record'>;
 }
 
+type LearnCommand = Extract<PartnerCommand, { type: 'LearnCapabilities' }>;
+
 /** The caller must have verified that the signature is valid and that the signer is the sender. */
 export type Learn = (announced: SignerAnnouncement) => void;
 
@@ -27,13 +30,8 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
   /** The announcements in the outbox, by address. Later messages will repeat them. */
   const pending = new Map<string, string>();
 
-  async function record(command: ReturnType<typeof commandOf>): Promise<void> {
-    const meta = {
-      requestId: randomUUID(),
-      actor: `node/${node}`,
-      reason: 'announced in a signed message',
-      atMs: command.at,
-    };
+  async function record(command: LearnCommand): Promise<void> {
+    const meta = nodeMeta(node, randomUUID(), 'announced in a signed message', command.at);
     const result = await outbox.record({ of: 'partner', command, meta });
     const key = addressKey(command.address);
     if (result === 'waits') pending.set(key, announcedIn(command));
@@ -42,13 +40,23 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
     await catchUp({ ledger, feed });
   }
 
-  return (announced) => {
-    const { address, capabilities } = announced;
+  return ({ address, capabilities, certificate, signedAtMs }) => {
     if (capabilities === null) return;
     const key = addressKey(address);
     // Our own users are reached internally. An incoming message with their valid signature has merely come back.
     if (inFlight.has(key) || models.people.domainOf(address) !== null) return;
-    const command = commandOf({ ...announced, capabilities }, nowMs());
+    const at = nowMs();
+    const command: LearnCommand = {
+      type: 'LearnCapabilities',
+      address,
+      capabilities: capabilities.map(({ oid, parameters }) => ({
+        oid,
+        parameters: parameters === null ? null : toBase64Url(parameters),
+      })),
+      certificate,
+      signedAt: signedAtMs ?? at,
+      at,
+    };
     const decision = partnerDecider.decide(command, models.partners.ofAddress(address));
     if (decision.kind === 'refused' || decision.events.length === 0) {
       pending.delete(key); // It has been recorded in the meantime.
@@ -64,29 +72,5 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
   };
 }
 
-const announcedIn = ({ capabilities, certificate }: ReturnType<typeof commandOf>): string =>
+const announcedIn = ({ capabilities, certificate }: LearnCommand): string =>
   JSON.stringify([capabilities, certificate]);
-
-type Capabilities = NonNullable<SignerAnnouncement['capabilities']>;
-
-function commandOf(
-  {
-    address,
-    capabilities,
-    certificate,
-    signedAtMs,
-  }: Omit<SignerAnnouncement, 'capabilities'> & { capabilities: Capabilities },
-  at: number,
-) {
-  return {
-    type: 'LearnCapabilities' as const,
-    address,
-    capabilities: capabilities.map(({ oid, parameters }) => ({
-      oid,
-      parameters: parameters === null ? null : toBase64Url(parameters),
-    })),
-    certificate,
-    signedAt: signedAtMs ?? at,
-    at,
-  };
-}

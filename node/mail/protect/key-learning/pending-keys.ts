@@ -2,9 +2,8 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp } from '../context/context.ts';
 import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
 
@@ -15,9 +14,7 @@ const WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the 
 /** Imports in progress, by certificate SHA-256 or key fingerprint. */
 export type PendingKeys = Map<string, Promise<void>>;
 
-interface StoredKeyPorts {
-  readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+interface StoredKeyPorts extends Pick<ProtectContext, 'models' | 'feed'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly pendingImports: PendingKeys;
 }

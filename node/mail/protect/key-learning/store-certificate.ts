@@ -11,6 +11,7 @@ import { type CertificateCommand, isNewCertificate } from '#domain/pki/certifica
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -27,7 +28,7 @@ interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 
 }
 
 export function certificateImporter(ports: ImportPorts): Learn {
-  const { models, judge, pendingImports, log } = ports;
+  const { models, judge, pendingImports, node, nowMs, log } = ports;
 
   async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
     if (forAnswers === null) return;
@@ -39,10 +40,9 @@ export function certificateImporter(ports: ImportPorts): Learn {
     // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
     const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
     for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-      const result = await ports.outbox.record({
-        of: 'certificate',
-        ...recordOf(ports, certificate, reason),
-      });
+      const command = importCommand(models, factsOfCertificate(certificate, null), 'signed-mail', nowMs());
+      const meta = nodeMeta(node, randomUUID(), reason, command.at);
+      const result = await ports.outbox.record({ of: 'certificate', command, meta });
       if (result !== 'recorded') return;
     }
     await catchUp(ports);
@@ -64,16 +64,14 @@ export function certificateImporter(ports: ImportPorts): Learn {
   };
 }
 
-function recordOf({ models, node, nowMs }: ImportPorts, certificate: X509Certificate, reason: string) {
-  const at = nowMs();
-  const facts = factsOfCertificate(certificate, null);
-  const command: Extract<CertificateCommand, { type: 'ImportCertificate' }> = {
-    type: 'ImportCertificate',
-    ...facts,
-    origin: 'signed-mail',
-    keyKnownFor: models.certificates.addressesOfKey(facts.publicKeySha256),
-    at,
-  };
-  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
-  return { command, meta };
+type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
+
+export function importCommand(
+  { certificates }: ProtectContext['models'],
+  facts: ReturnType<typeof factsOfCertificate>,
+  origin: ImportCertificate['origin'],
+  at: number,
+): ImportCertificate {
+  const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
+  return { type: 'ImportCertificate', ...facts, origin, keyKnownFor, at };
 }

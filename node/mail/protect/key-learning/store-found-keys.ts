@@ -17,11 +17,13 @@ import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
+import { importCommand } from './store-certificate.ts';
 
 export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
@@ -50,12 +52,8 @@ async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const source = models.keySearch.search.sources.find(({ name }) => name === found.source);
   // A refresh brings only what the owner added to a known key, and counts for every address.
   if (!source || (found.mail && models.people.domainOf(found.address) !== null)) return;
-  const meta = {
-    requestId: randomUUID(),
-    actor: `node/${ports.node}`,
-    reason: `found at ${source.name}${found.mail ? ` for the message ${found.mail.spoolId}` : ''}`,
-    atMs: nowMs(),
-  };
+  const reason = `found at ${source.name}${found.mail ? ` for the message ${found.mail.spoolId}` : ''}`;
+  const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   try {
     for (const der of found.certificates) await storeCertificate(ports, found, source, der, meta);
     for (const key of found.openPgp) await storeOpenPgpKey(ports, found, key, source, meta);
@@ -92,21 +90,15 @@ async function storeCertificate(
   // The leaf is imported last, so that it never lacks its path.
   for (const certificate of wanted.filter(isNew).reverse()) {
     const ownFacts = factsOfCertificate(certificate, null);
-    const command = {
-      type: 'ImportCertificate',
-      ...ownFacts,
-      origin: source.kind === 'dane' ? 'dane' : 'ldap',
-      keyKnownFor: models.certificates.addressesOfKey(ownFacts.publicKeySha256),
-      at: meta.atMs,
-    } as const;
-    const stepMeta = { ...meta, requestId: `${meta.requestId}|${ownFacts.sha256}` };
-    await execute(ports.ledger, certificateDecider, certificateStream(ownFacts.sha256), command, stepMeta);
+    const command = importCommand(models, ownFacts, source.kind === 'dane' ? 'dane' : 'ldap', meta.atMs);
+    const stream = certificateStream(ownFacts.sha256);
+    await execute(ports.ledger, certificateDecider, stream, command, stepMeta(meta, ownFacts.sha256));
   }
   const currentTrust = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
   if (!isVouchedFor || currentTrust !== 'by-path') return;
   const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
-  const stepMeta = { ...meta, requestId: `${meta.requestId}|${facts.sha256}|trust` };
-  await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, stepMeta);
+  const trustMeta = stepMeta(meta, `${facts.sha256}|trust`);
+  await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, trustMeta);
 }
 
 async function storeOpenPgpKey(
@@ -118,23 +110,18 @@ async function storeOpenPgpKey(
 ): Promise<void> {
   const stream = partnerKeyStream(fingerprint);
   const origin = ORIGINS[source.kind];
-  const command = {
-    type: 'ImportPartnerKey',
-    fingerprint,
-    origin,
-    ...facts,
-    revoked,
-    at: meta.atMs,
-  } as const;
-  const stepMeta = { ...meta, requestId: `${meta.requestId}|${fingerprint}` };
-  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, stepMeta);
+  const at = meta.atMs;
+  const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
+  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, stepMeta(meta, fingerprint));
   if (result.kind === 'refused' || !mail || !source.vouches || result.state.status !== 'untrusted') return;
   // A key that arrived earlier by email may have other addresses, for which the source does not vouch.
   const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;
-  const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
-  await execute(ports.ledger, partnerKeyDecider, stream, trust, {
-    ...stepMeta,
-    requestId: `${stepMeta.requestId}|trust`,
-  });
+  const trust = { type: 'TrustPartnerKey', at } as const;
+  await execute(ports.ledger, partnerKeyDecider, stream, trust, stepMeta(meta, `${fingerprint}|trust`));
+}
+
+/** Each command of one import needs its own request id. */
+function stepMeta(meta: CommandMeta, step: string): CommandMeta {
+  return { ...meta, requestId: `${meta.requestId}|${step}` };
 }

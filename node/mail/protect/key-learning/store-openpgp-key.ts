@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
@@ -28,14 +29,8 @@ interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
 /** The caller must have verified that the key has the address and that all its new packets are self-signed. */
 export type ImportOpenPgpKey = (sent: SentKey) => void;
 
-export function openPgpKeyImporter({
-  models,
-  outbox,
-  pendingImports,
-  node,
-  log,
-  nowMs,
-}: ImportKeyPorts): ImportOpenPgpKey {
+export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
+  const { models, outbox, pendingImports, node, log, nowMs } = ports;
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
   const countUnreviewed = (): number => {
     let count = 0;
@@ -84,7 +79,7 @@ export function openPgpKeyImporter({
     const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.zero);
     if (decision.kind === 'refused' || decision.events.length === 0) return;
     const reason = importReason(mail, signed ? 'with the signed message' : 'with the message');
-    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
+    const meta = nodeMeta(node, randomUUID(), reason, at);
     updatedAtMs.set(fingerprint, at);
     const pending = outbox
       .record({ of: 'partner-key', command, meta })

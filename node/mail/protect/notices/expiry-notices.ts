@@ -17,6 +17,7 @@ import {
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { type ExpiryDeps, type ExpiryRow, listExpiries, needingAction } from '#node/pki/ca/expiries.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -55,12 +56,7 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const partners = rows.filter(({ what }) => what.startsWith('partner-'));
   const items = [...local, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
   const command = { type: 'TellEndings' as const, things: items, at: nowMs };
-  const meta = {
-    requestId: `endings|${settings.node}|${nowMs}`,
-    actor: `node/${settings.node}`,
-    reason: 'it expires soon',
-    atMs: nowMs,
-  };
+  const meta = nodeMeta(settings.node, `endings|${settings.node}|${nowMs}`, 'it expires soon', nowMs);
   const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
   const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
   if (recorded.length === 0) return;
@@ -75,7 +71,7 @@ async function send(
   local: readonly ExpiryRow[],
   partners: readonly ExpiryRow[],
 ): Promise<void> {
-  const t = noticeTexts(ports.models.people.domainOf(to)?.settings.language ?? 'en');
+  const t = noticeTexts(languageOf(ports.models, to));
   const part = (title: string, rows: readonly ExpiryRow[]): string[] => {
     const lines = rows
       .slice(0, LISTED_MAX)
@@ -104,16 +100,11 @@ function postmasterOf({ settings, models }: NoticePorts): string | null {
   return parentDomains[0] === undefined ? null : `postmaster@${parentDomains[0]}`;
 }
 
-interface OwnerPorts extends ExpiryDeps {
-  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly nowMs: () => number;
-}
-
 /**
  * Warns users about expiring certificates or keys that the gateway cannot renew: imported ones, and those on a smart
  * card. Each warning is recorded first, so that only one gateway sends it, once per stage.
  */
-async function notifyOwners(ports: OwnerPorts): Promise<void> {
+async function notifyOwners(ports: NoticePorts): Promise<void> {
   const { models, settings, ledger } = ports;
   const at = ports.nowMs();
   // Includes keys whose private part is on a smart card.
@@ -122,12 +113,7 @@ async function notifyOwners(ports: OwnerPorts): Promise<void> {
     .flatMap((row) => expiringItemOf(row, at));
   if (items.length === 0) return;
   const command = { type: 'TellOwners' as const, things: items, at };
-  const meta = {
-    requestId: `owners|${settings.node}|${at}`,
-    actor: `node/${settings.node}`,
-    reason: 'it expires soon',
-    atMs: at,
-  };
+  const meta = nodeMeta(settings.node, `owners|${settings.node}|${at}`, 'it expires soon', at);
   const result = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
   const recorded =
     result.kind === 'done' ? result.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
@@ -169,8 +155,8 @@ function expiringItemOf({ id, name, endsAtMs }: ExpiryRow, atMs: number): OwnerI
   return [{ owner: name, thing: id, endsAt: endsAtMs, days }];
 }
 
-function mailTo(owner: string, items: readonly OwnerItem[], { people }: ReadModels): InternalNotice {
-  const t = noticeTexts(people.domainOf(owner)?.settings.language ?? 'en');
+function mailTo(owner: string, items: readonly OwnerItem[], models: ReadModels): InternalNotice {
+  const t = noticeTexts(languageOf(models, owner));
   const lines = items.map(({ thing, endsAt }) => {
     const [kind = '', fingerprint = ''] = thing.split('/');
     const name = kind === 'openpgp' ? t('expiryWarning.key') : t('expiryWarning.certificate');

@@ -3,10 +3,9 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { partsOf } from '#node/mail/dkim/mail-parts.ts';
+import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { type QueueHeader, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
@@ -17,11 +16,9 @@ import type { FinishSystemMail } from './system-mail.ts';
 
 const POLL_MS = 1000;
 
-interface Ports {
-  readonly layout: Layout;
+interface Ports extends Pick<ProtectContext, 'layout' | 'log'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly finish: FinishSystemMail;
-  readonly log: Log;
 }
 
 /** Call `close` after the job has stopped. */

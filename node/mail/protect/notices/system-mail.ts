@@ -1,6 +1,6 @@
 /** Queues messages that the gateway generates outside the pipeline. They are durable once the write resolves. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
 import { buildNotice, reportDomain } from '#domain/mail/notice.ts';
 import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
@@ -48,7 +48,7 @@ export function systemMailWriter(ports: SystemMailPorts & { readonly layout: Lay
 
 /** Builds the queue entry for a system message. */
 export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): Promise<QueueCopy> {
-  const digest = createHash('sha256').update(mail.id).digest('hex').slice(0, 32);
+  const digest = hash('sha256', mail.id).slice(0, 32);
   const pieces = mail.pieces(`<${digest}@${ports.hostname}>`);
   const { spoolId, kind, sender, to, zone } = mail;
   const envelope: Envelope = {

@@ -20,6 +20,7 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
+import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { registrationUrl, replyUrl, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
@@ -93,7 +94,7 @@ export function languagesOf(
   sender: string,
   pair: PairName,
 ): { senderLanguage: Language; partnerLanguage: Language } {
-  const ofDomain = models.people.domainOf(sender)?.settings.language ?? 'en';
+  const ofDomain = languageOf(models, sender);
   return {
     senderLanguage: ofDomain,
     partnerLanguage: models.pdf.pair(pair.sender, pair.recipient).language ?? ofDomain,
@@ -101,12 +102,7 @@ export function languagesOf(
 }
 
 function metaOf(ports: PdfPasswordPorts, what: string, pair: PairName, spoolId: string): CommandMeta {
-  return {
-    requestId: `pdf|${what}|${spoolId}|${pair.sender}|${pair.recipient}`,
-    actor: `node/${ports.node}`,
-    reason: what,
-    atMs: ports.nowMs(),
-  };
+  return nodeMeta(ports.node, `pdf|${what}|${spoolId}|${pair.sender}|${pair.recipient}`, what, ports.nowMs());
 }
 
 /** Applies the sender's subject commands. Returns the problem with a supplied password, if any. */
@@ -129,7 +125,7 @@ async function applyCommands(
   await catchUp(ports);
   if (set.kind === 'done') return null;
   const { refusal } = set;
-  if (isProblem(refusal)) return refusal;
+  if (isPasswordProblem(refusal)) return refusal;
   throw new Error(`the password in the subject was rejected: ${refusal}`);
 }
 
@@ -140,7 +136,7 @@ const PROBLEMS: readonly string[] = [
   'too-simple',
   'names-a-person',
 ] satisfies PasswordProblem[];
-const isProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
+export const isPasswordProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
 
 type Found =
   | { readonly password: PdfPassword }
@@ -212,13 +208,8 @@ export async function sendToMessenger(
     return false;
   }
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
-  const { sender: from, recipient } = pair;
-  const outcome = await ports.outbox.record({
-    of: 'pdf-pair',
-    pair: { sender: from, recipient },
-    command,
-    meta,
-  });
+  const names = { sender: pair.sender, recipient: pair.recipient };
+  const outcome = await ports.outbox.record({ of: 'pdf-pair', pair: names, command, meta });
   if (outcome === 'recorded') await catchUp(ports);
   return true;
 }
@@ -229,18 +220,11 @@ async function invite(
   { spoolId, sender, messageId }: PdfPasswordRequest,
 ): Promise<Found> {
   const { policy } = ports.models.pdf;
-  const atMs = ports.nowMs();
-  const expiresAt = atMs + policy.registration.expiresAfterDays * DAY_MS;
+  const at = ports.nowMs();
+  const expiresAt = at + policy.registration.expiresAfterDays * DAY_MS;
   const stream = pdfInvitationStream(pair.sender, pair.recipient);
   const meta = metaOf(ports, 'asked to choose a password', pair, `${spoolId}|${messageId}`);
-  const command = {
-    type: 'InvitePdfPartner',
-    ...pair,
-    spoolId,
-    invitedBy: sender,
-    expiresAt,
-    at: atMs,
-  } as const;
+  const command = { type: 'InvitePdfPartner', ...pair, spoolId, invitedBy: sender, expiresAt, at } as const;
   const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
   const invitation = result.kind === 'done' ? result.state : null;

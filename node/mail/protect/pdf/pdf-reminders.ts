@@ -15,8 +15,8 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
+import { languageOf, nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import { invitationMail } from '#node/mail/protect/pipeline/notify/pdf-invitations.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
@@ -29,41 +29,29 @@ import {
 } from '../notices/system-mail.ts';
 import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
 
-export interface PdfMailings {
-  /** Sends everything that is due. */
-  send(): Promise<void>;
-}
-
-interface MailingPorts extends PdfPasswordPorts {
-  readonly layout: Layout;
-  readonly hostname: string;
+export interface MailingPorts extends PdfPasswordPorts, Pick<ProtectContext, 'layout' | 'hostname'> {
   readonly finish: FinishSystemMail;
 }
 
-export function pdfMailings(ports: MailingPorts): PdfMailings {
+/** Returns a function that sends everything that is due. */
+export function pdfMailings(ports: MailingPorts): () => Promise<void> {
   const write = systemMailWriter(ports);
-  return {
-    async send() {
-      const nowMs = ports.nowMs();
-      const { pdf } = ports.models;
-      const invitations = [...pdf.openInvitations()].map(
-        (invitation) => () =>
-          nowMs >= invitation.expiresAt ? expire(ports, invitation) : remind(ports, invitation, write),
-      );
-      const requested = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
-      const notices = requested.map((pair) => () => resendPassword(ports, pair, write));
-      await runAll([...invitations, ...notices], isLogReadOnly);
-    },
+  return async () => {
+    const nowMs = ports.nowMs();
+    const { pdf } = ports.models;
+    const invitations = [...pdf.openInvitations()].map(
+      (invitation) => () =>
+        nowMs >= invitation.expiresAt ? expire(ports, invitation) : remind(ports, invitation, write),
+    );
+    const requested = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
+    const notices = requested.map((pair) => () => resendPassword(ports, pair, write));
+    await runAll([...invitations, ...notices], isLogReadOnly);
   };
 }
 
-const metaOf = (ports: MailingPorts, what: string, stream: string, number: number): CommandMeta => ({
-  // Includes the node, so that only the gateway that recorded the event sends the message.
-  requestId: `pdf|${what}|${stream}|${number}|${ports.node}`,
-  actor: `node/${ports.node}`,
-  reason: what,
-  atMs: ports.nowMs(),
-});
+/** The request id includes the node, so that only the gateway that recorded the event sends the message. */
+const metaOf = ({ node, nowMs }: MailingPorts, what: string, stream: string, number: number): CommandMeta =>
+  nodeMeta(node, `pdf|${what}|${stream}|${number}|${node}`, what, nowMs());
 
 async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInvitation): Promise<void> {
   const stream = pdfInvitationStream(sender, recipient);
@@ -79,9 +67,8 @@ async function remind(
   write: WriteSystemMail,
 ): Promise<void> {
   const { sender, recipient, since, reminders, expiresAt, invitedBy, spoolId } = invitation;
-  const afterDays = [...ports.models.pdf.policy.registration.remindAfterDays].sort((a, b) => a - b)[
-    reminders
-  ];
+  const { remindAfterDays } = ports.models.pdf.policy.registration;
+  const afterDays = remindAfterDays.toSorted((a, b) => a - b)[reminders];
   if (afterDays === undefined || ports.nowMs() < since + afterDays * DAY_MS) return;
   const link = await invitationAddress(ports, invitation);
   if (link === null) return;
@@ -128,7 +115,7 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   const result = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
-  const language = languagesOf(ports.models, sender, pair).senderLanguage;
+  const language = languageOf(ports.models, sender);
   const { fromName, subject, text } = senderNotice({
     language,
     subject: '',

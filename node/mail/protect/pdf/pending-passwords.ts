@@ -18,62 +18,53 @@ import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
-import type { FinishSystemMail } from '../notices/system-mail.ts';
-import { type PdfPasswordPorts, sendToMessenger } from './pdf-passwords.ts';
-import { type PdfMailings, pdfMailings } from './pdf-reminders.ts';
+import { sendToMessenger } from './pdf-passwords.ts';
+import { type MailingPorts, pdfMailings } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
 const MESSENGER_MIN_MS = 30_000;
 const MESSENGER_MAX_MS = 3_600_000;
 
-export interface PdfWaitPorts extends PdfPasswordPorts {
+export interface PdfWaitPorts extends MailingPorts {
   /** Sends a mailbox password to the messenger. Returns false if it was not accepted. */
   readonly handMailboxOver: (account: WebmailAccount, sender: string) => Promise<boolean>;
-  readonly layout: Layout;
-  readonly hostname: string;
-  readonly finish: FinishSystemMail;
-  readonly ledger: PdfPasswordPorts['ledger'] & Pick<LedgerPort, 'status'>;
+  readonly ledger: MailingPorts['ledger'] & Pick<LedgerPort, 'status'>;
 }
 
 export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
-  const mailings = pdfMailings(ports);
-  const holds = waitingMessages(ports.layout);
-  const messengerBackOff = backOff(ports.nowMs);
-  const run = (): Promise<void> => runOnce(ports, mailings, holds, messengerBackOff);
+  const sendMailings = pdfMailings(ports);
+  const listWaiting = waitingMessages(ports.layout);
+  const isMessengerDue = backOff(ports.nowMs);
+
+  async function run(): Promise<void> {
+    let writable: Promise<boolean> | null = null;
+    const isLogWritable = (): Promise<boolean> => {
+      writable ??= ports.ledger.status().then((status) => status.writable);
+      return writable;
+    };
+    const releaseIfReady = async ({ holdId, pdfWait }: WaitingMessage): Promise<void> => {
+      const isReady = pdfWait.isMailbox ? isMailboxReady : isPdfReady;
+      if (!(await isReady(ports, pdfWait, isLogWritable, isMessengerDue))) return;
+      // If another part of the message is being processed, the next poll retries.
+      const result = releaseHeld(ports.layout, holdId);
+      if (result === 'released')
+        ports.log.info({ holdId }, 'released a message that was waiting for a password');
+    };
+    await runAll([
+      ...(await listWaiting()).map((held) => () => releaseIfReady(held)),
+      async () => (await isLogWritable()) && sendMailings(), // Each must be recorded before it is sent.
+    ]);
+  }
+
   return { name: 'release messages that wait for a password', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
-async function runOnce(
-  ports: PdfWaitPorts,
-  mailings: PdfMailings,
-  holds: WaitingMessages,
-  messengerBackOff: BackOff,
-): Promise<void> {
-  let writable: Promise<boolean> | null = null;
-  const isLogWritable = (): Promise<boolean> => {
-    writable ??= ports.ledger.status().then((status) => status.writable);
-    return writable;
-  };
-  const releaseIfReady = async ({ holdId, pdfWait }: WaitingMessage): Promise<void> => {
-    if (!(await isReady(ports, pdfWait, isLogWritable, messengerBackOff))) return;
-    // If another part of the message is being processed, the next poll retries.
-    const result = releaseHeld(ports.layout, holdId);
-    if (result === 'released')
-      ports.log.info({ holdId }, 'released a message that was waiting for a password');
-  };
-  await runAll([
-    ...(await holds.list()).map((held) => () => releaseIfReady(held)),
-    async () => (await isLogWritable()) && mailings.send(), // Each must be recorded before it is sent.
-  ]);
-}
-
-async function isReady(
+async function isPdfReady(
   ports: PdfWaitPorts,
   wait: PdfWait,
   isLogWritable: () => Promise<boolean>,
-  messengerBackOff: BackOff,
+  isMessengerDue: (key: string) => boolean,
 ): Promise<boolean> {
-  if (wait.isMailbox) return isMailboxReady(ports, wait, isLogWritable, messengerBackOff);
   const { pdf, people } = ports.models;
   const pair = {
     sender: pdf.senderOfPair(wait.sender, people.organisationOf(wait.sender)),
@@ -91,8 +82,7 @@ async function isReady(
       return password !== null || (await isLogWritable());
     case 'messenger': {
       if (!password || password.handedOver || pdf.policy.delivery !== 'messenger') return true;
-      const key = `${pair.sender}/${pair.recipient}`;
-      if (!messengerBackOff.isDue(key)) return false;
+      if (!isMessengerDue(`${pair.sender}/${pair.recipient}`)) return false;
       return sendToMessenger(ports, pair, password, wait.sender);
     }
   }
@@ -103,7 +93,7 @@ async function isMailboxReady(
   ports: PdfWaitPorts,
   { why, sender, recipient }: PdfWait,
   isLogWritable: () => Promise<boolean>,
-  messengerBackOff: BackOff,
+  isMessengerDue: (key: string) => boolean,
 ): Promise<boolean> {
   const { webmail, pdf } = ports.models;
   const account = webmail.account(recipient);
@@ -114,37 +104,31 @@ async function isMailboxReady(
       return isLogWritable();
     case 'messenger': {
       if (account.status !== 'open' || account.handedOver || pdf.policy.delivery !== 'messenger') return true;
-      return messengerBackOff.isDue(`mailbox ${recipient}`) && ports.handMailboxOver(account, sender);
+      return isMessengerDue(`mailbox ${recipient}`) && ports.handMailboxOver(account, sender);
     }
   }
 }
 
 type WaitingMessage = HeldMail & { readonly pdfWait: PdfWait };
 
-interface WaitingMessages {
-  list(): Promise<WaitingMessage[]>;
-}
-
 /** Lists the held messages that wait for a PDF password. Each sidecar is read only once. */
-function waitingMessages(layout: Layout): WaitingMessages {
+function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
   const known = new Map<string, HeldMail | null>();
-  return {
-    async list() {
-      if (!existsSync(layout.spoolHold)) return [];
-      const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
-      const present = new Set(names);
-      for (const name of known.keys()) if (!present.has(name)) known.delete(name);
-      const waits: WaitingMessage[] = [];
-      for (const name of names.sort()) {
-        const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
-        if (held === undefined) continue;
-        known.set(name, held);
-        if (held?.pdfWait && existsSync(sealedOf(layout, held.holdId))) {
-          waits.push({ ...held, pdfWait: held.pdfWait });
-        }
+  return async () => {
+    if (!existsSync(layout.spoolHold)) return [];
+    const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
+    const present = new Set(names);
+    for (const name of known.keys()) if (!present.has(name)) known.delete(name);
+    const waits: WaitingMessage[] = [];
+    for (const name of names.sort()) {
+      const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
+      if (held === undefined) continue;
+      known.set(name, held);
+      if (held?.pdfWait && existsSync(sealedOf(layout, held.holdId))) {
+        waits.push({ ...held, pdfWait: held.pdfWait });
       }
-      return waits;
-    },
+    }
+    return waits;
   };
 }
 
@@ -157,21 +141,15 @@ async function readSidecar(path: string): Promise<HeldMail | null | undefined> {
   }
 }
 
-interface BackOff {
-  isDue(key: string): boolean;
-}
-
-/** Exponential backoff per key. */
-function backOff(nowMs: () => number): BackOff {
+/** Exponential backoff per key. The returned function tells whether an attempt is due, and counts it. */
+function backOff(nowMs: () => number): (key: string) => boolean {
   const attempts = new Map<string, { atMs: number; waitMs: number }>();
-  return {
-    isDue(key) {
-      const last = attempts.get(key);
-      const now = nowMs();
-      if (last && now < last.atMs) return false;
-      const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_MAX_MS) : MESSENGER_MIN_MS;
-      attempts.set(key, { atMs: now + waitMs, waitMs });
-      return true;
-    },
+  return (key) => {
+    const last = attempts.get(key);
+    const now = nowMs();
+    if (last && now < last.atMs) return false;
+    const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_MAX_MS) : MESSENGER_MIN_MS;
+    attempts.set(key, { atMs: now + waitMs, waitMs });
+    return true;
   };
 }

@@ -61,9 +61,7 @@ export interface PipelineResult {
   readonly record: string | null;
 }
 
-export interface Pipeline {
-  run(job: SpooledJob): Promise<PipelineResult>;
-}
+export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
 
 export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
   const keys = keysClient(settings.layout);
@@ -80,41 +78,29 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
   let queue: OutgoingQueue | null = null; // Created lazily: `send` may still be generating the queue key.
   const requestFacts = ruleSetCache(callMain);
 
-  return {
-    async run(job) {
-      queue ??= signingQueue(queueWriter(settings.layout), authentication);
-      const done = readDone(settings.layout, job.spoolId);
-      const ports: PipelinePorts = {
-        settings,
-        callMain,
-        keys,
-        pdfKeys,
-        makePdf,
-        queue,
-        left: done?.left ?? NOTHING,
-      };
-      const file = await openSealedFile<SpoolHeader>(job.path, openBox);
-      try {
-        const { octets } = file;
-        const { open: header, bounced } = done
-          ? openRecipients(file.header, done)
-          : { open: file.header, bounced: null };
-        const { zone } = header.session;
-        const bounce = bounced && (await bounceMail({ header: bounced, octets }, { text: '' }, ports));
-        if (bounce && header.envelope.recipients.length === 0)
-          return { report: { ...bounce, zone }, record: null };
-        const mail = { header, octets };
-        const { report, record } = header.sendBack
-          ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
-          : await runStages(mail, job.again ?? false, ports, {
-              askFacts: requestFacts,
-              check: authentication.check,
-            });
-        return { report: { ...withBounced(report, bounce), zone }, record };
-      } finally {
-        file.close();
-      }
-    },
+  return async (job) => {
+    queue ??= signingQueue(queueWriter(settings.layout), authentication);
+    const done = readDone(settings.layout, job.spoolId);
+    const left = done?.left ?? NOTHING;
+    const ports: PipelinePorts = { settings, callMain, keys, pdfKeys, makePdf, queue, left };
+    const file = await openSealedFile<SpoolHeader>(job.path, openBox);
+    try {
+      const { octets } = file;
+      const { open: header, bounced } = done
+        ? openRecipients(file.header, done)
+        : { open: file.header, bounced: null };
+      const { zone } = header.session;
+      const bounce = bounced && (await bounceMail({ header: bounced, octets }, { text: '' }, ports));
+      if (bounce && header.envelope.recipients.length === 0)
+        return { report: { ...bounce, zone }, record: null };
+      const mail = { header, octets };
+      const { report, record } = header.sendBack
+        ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
+        : await runStages(mail, job.again ?? false, ports, requestFacts, authentication);
+      return { report: { ...withBounced(report, bounce), zone }, record };
+    } finally {
+      file.close();
+    }
   };
 }
 
@@ -124,17 +110,14 @@ function withBounced(report: MailReport, bounce: MailReport | null): MailReport 
   return { ...report, recipients: [...report.recipients, ...bounce.recipients], reports };
 }
 
-interface Lookups extends Pick<MailAuthentication, 'check'> {
-  readonly askFacts: RequestFacts<PolicySnapshot>;
-}
-
 async function runStages(
   received: ReceivedMail,
   isRetry: boolean,
   ports: PipelinePorts,
-  { askFacts: requestFacts, check }: Lookups,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  { check }: MailAuthentication,
 ): Promise<PipelineResult> {
-  const timer = stageTimer();
+  const timer = new StageTimer();
 
   const parsed = parseMail(received);
   timer.mark('parse');
@@ -160,11 +143,8 @@ async function runStages(
   const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
   timer.mark('protect');
 
-  const queued = await enqueueMail(
-    { ...outgoing, notices: [...outgoing.notices, ...notices] },
-    isRetry,
-    ports,
-  );
+  const withNotices = { ...outgoing, notices: [...outgoing.notices, ...notices] };
+  const queued = await enqueueMail(withNotices, isRetry, ports);
   timer.mark('relay');
 
   return { report: buildReport(decrypted, known, queued, timer), record };
@@ -212,20 +192,13 @@ function worstVerdict(mail: OpenedMail): Verdict {
   return verdicts.reduce((worst, v) => (rank(v) > rank(worst) ? v : worst), verdicts[0] ?? NO_PROTECTION);
 }
 
-interface StageTimer {
-  readonly stages: { stage: string; us: number }[];
-  mark(stage: string): void;
-}
+class StageTimer {
+  readonly stages: { stage: string; us: number }[] = [];
+  #lastMs = performance.now();
 
-function stageTimer(): StageTimer {
-  const stages: { stage: string; us: number }[] = [];
-  let last = performance.now();
-  return {
-    stages,
-    mark(stage) {
-      const now = performance.now();
-      stages.push({ stage, us: Math.round((now - last) * 1000) });
-      last = now;
-    },
-  };
+  mark(stage: string): void {
+    const nowMs = performance.now();
+    this.stages.push({ stage, us: Math.round((nowMs - this.#lastMs) * 1000) });
+    this.#lastMs = nowMs;
+  }
 }

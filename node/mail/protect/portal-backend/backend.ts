@@ -13,6 +13,7 @@ import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
+import { isPasswordProblem } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { type Branding, brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
@@ -130,8 +131,8 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       });
     },
 
-    async confirm({ pending, code, address }) {
-      return orUnavailable(async () => {
+    confirm: ({ pending, code, address }) =>
+      orUnavailable(async () => {
         const pair = await accountOfCode(deps, pending);
         if (!pair) return { kind: 'expired' };
         const until = await addressLockedUntil(ledger, address, pair, nowMs());
@@ -143,8 +144,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
         await recordAddress(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         return signedIn(result.session);
-      });
-    },
+      }),
 
     async register({ link: token, password }) {
       const opened = await linkOf('pdf-invitation', token);
@@ -243,9 +243,6 @@ function unlessNoQuorum(error: unknown): void {
   if (!isUnavailable(error)) throw error;
 }
 
-const PROBLEMS = ['too-short', 'too-long', 'odd-character', 'too-simple', 'names-a-person'] as const;
-
 function refusal(why: string): PasswordResult {
-  const problem = PROBLEMS.find((one) => one === why);
-  return problem ? { kind: 'refused', problem } : { kind: 'expired' };
+  return isPasswordProblem(why) ? { kind: 'refused', problem: why } : { kind: 'expired' };
 }

@@ -1,6 +1,6 @@
 /** A portal session. The back end seals it into the browser's cookie, so that any gateway can continue it. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
@@ -52,12 +52,8 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   const command = { type: 'EndPdfSession', session: sessionName(session), expiresAt, at } as const;
   const requestId = requestOf(session);
   const meta = { requestId, actor: `partner/${recipient}`, reason: 'signed out', atMs: at };
-  await deps.outbox.record({
-    of: 'pdf-session',
-    pair: { sender: pairSender, recipient },
-    command,
-    meta,
-  });
+  const pair = { sender: pairSender, recipient };
+  await deps.outbox.record({ of: 'pdf-session', pair, command, meta });
 }
 
 const SESSION_IDLE_MS = 2 * 3_600_000; // Enough to write a long reply with interruptions.
@@ -82,7 +78,7 @@ export type PortalSession = z.infer<typeof sessionSchema>;
 
 type Tokens = Pick<KeysPort, 'sealToken' | 'openToken'>;
 
-const digestOf = (text: string): string => createHash('sha256').update(text).digest('base64url');
+const digestOf = (text: string): string => hash('sha256', text, 'base64url');
 
 /** Identifies the message in URLs and cookies, so that two messages open side by side have separate sessions. */
 export const messageKeyOf = ({ formToken }: PortalSession): string =>

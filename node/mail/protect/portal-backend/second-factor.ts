@@ -9,10 +9,9 @@ import { createHash, randomInt, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import { noticePieces, type WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -61,19 +60,15 @@ export async function sendCode(
     sender: null,
     to: recipient,
     zone: 'outside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: writer, // The only address here that the recipient knows.
-        to: recipient,
-        subject: t('code.portal.subject'),
-        text: t('code.portal.text', {
-          code: `${code.slice(0, 4)} ${code.slice(4)}`,
-          minutes: CODE_VALID_MINUTES,
-        }),
-        nowMs,
-        messageId,
-        kind: 'auto-generated',
+    pieces: noticePieces(() => nowMs, {
+      from: writer, // The only address here that the recipient knows.
+      to: recipient,
+      subject: t('code.portal.subject'),
+      text: t('code.portal.text', {
+        code: `${code.slice(0, 4)} ${code.slice(4)}`,
+        minutes: CODE_VALID_MINUTES,
       }),
+    }),
   });
   const pending = { v: 1, kind: 'code', session, code: id, madeAtMs: nowMs } as const;
   return deps.keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(pending)) });

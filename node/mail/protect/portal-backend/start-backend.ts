@@ -3,25 +3,22 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
 import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
-import { type Log, stackFrames } from '#node/platform/runtime/log.ts';
-import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import { portalBackend } from './backend.ts';
+import { stackFrames } from '#node/platform/runtime/log.ts';
+import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
+import { type BackendDeps, portalBackend } from './backend.ts';
 import { partnerSpool } from './spool-partner-mail.ts';
 import { submitReply } from './submit-reply.ts';
 
-/** Serves the back end on its socket. Requests are validated first and never logged. */
 const token = z.string().min(1).max(4000);
 const password = z.string().max(512);
 const address = z.string().max(64);
 
+/** Requests are validated first and never logged. */
 const REQUESTS = {
   open: z.strictObject({ link: token }),
   signIn: z.strictObject({ link: token, password, address }),
@@ -42,8 +39,21 @@ const REQUESTS = {
   }),
 } satisfies Record<keyof PortalBackend, z.ZodType>;
 
-function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Promise<IpcServer> {
-  return ipcServer(socketPath, {
+interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'outbox'> {
+  readonly finish: FinishSystemMail;
+}
+
+export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
+  const { layout, node, log } = deps;
+  const spool = await partnerSpool(deps, {
+    incoming: layout.portalBackendIncoming,
+    spare: layout.portalSpare,
+    lost: 'portal replies',
+  });
+  const copies = secondCopy(layout, node, log);
+  const submit = submitReply({ ...deps, spool, folder: layout.portalReady, secondCopy: copies });
+  const backend = portalBackend({ ...deps, submit, write: systemMailWriter(deps) });
+  const server = await ipcServer(layout.portalSocket, {
     calls: validatedCalls(REQUESTS, backend),
     onFault: (error, method) =>
       log.error(
@@ -51,36 +61,6 @@ function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Pro
         'portal back end call failed',
       ),
   });
-}
-
-export interface BackendServices {
-  readonly models: ReadModels;
-  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: KeysPort;
-  readonly outbox: Outbox;
-  readonly nowMs: () => number;
-  readonly finish: FinishSystemMail;
-}
-
-export async function startPortalBackend(
-  context: ProcessContext,
-  { models, ledger, keys, outbox, nowMs, finish }: BackendServices,
-): Promise<RunningProcess> {
-  const { settings, layout, log } = context;
-  const spool = await partnerSpool(context, {
-    ...{ incoming: layout.portalBackendIncoming, spare: layout.portalSpare },
-    lost: 'portal replies',
-  });
-  const { node, hostname } = settings;
-  const folder = layout.portalReady;
-  const copies = secondCopy(layout, node, log);
-  const submit = submitReply({
-    ...{ ledger, keys, outbox, spool, folder, hostname, nowMs },
-    secondCopy: copies,
-  });
-  const write = systemMailWriter({ layout, hostname, nowMs, finish });
-  const backend = portalBackend({ models, ledger, keys, outbox, submit, write, node, nowMs });
-  const server = await serveBackend(layout.portalSocket, backend, log);
   return {
     async stop() {
       await server.close();

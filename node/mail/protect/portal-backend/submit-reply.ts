@@ -14,11 +14,12 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { PORTAL_LISTENER, type Submission } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { derivedId, SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { PortalSession } from './portal-session.ts';
@@ -75,8 +76,7 @@ async function spoolBoth(
   { submission, beginsAt }: ReplyForm,
   path: string,
 ): Promise<{ spoolId: string; sizeBytes: number }> {
-  const upload = await openSealedFile<SpoolHeader>(path, (box) => deps.keys.openSealedKey({ box }));
-  try {
+  return withSealedFile(path, deps.keys, async (upload: OpenedFile<SpoolHeader>) => {
     const atMs = deps.nowMs();
     const spoolId = partnerSpoolId(deps.secondCopy, submission);
     const copyId = partnerSpoolId(deps.secondCopy, copyOf(submission));
@@ -102,9 +102,7 @@ async function spoolBoth(
       ((...copied: Parameters<typeof whileSpooling>) => whileSpooling(...copied).catch(() => {}));
     await spoolPartnerMail(deps, { ...mail, header: copy }, ignoringErrors);
     return { spoolId, sizeBytes };
-  } finally {
-    upload.close();
-  }
+  });
 }
 
 function sessionFacts(

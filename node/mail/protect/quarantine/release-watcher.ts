@@ -76,15 +76,12 @@ export function releaseJob(ports: ReleasePorts): Job {
 }
 
 /** Applies the release request. Returns false if that failed, temporarily or permanently. */
-async function isReady(
-  { layout, applyRequest: applyReleaseRequest, log }: ReleasePorts,
-  holdId: string,
-): Promise<boolean> {
+async function isReady({ layout, applyRequest, log }: ReleasePorts, holdId: string): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
   const isBeingBounced = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
   if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
   try {
-    await applyReleaseRequest(holdId, request);
+    await applyRequest(holdId, request);
     return true;
   } catch (error) {
     const { code, message } = error as Error & { code?: string };

@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
 import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
-import type { RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
+import type { RecipientPolicyFile } from '#node/mail/receive/recipient-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -37,14 +37,7 @@ export function receiveConfigJob(
   }
   const publishRecipients = publisher(layout.receivePolicy, recipientPolicyOf);
   const publishDevices = publisher(layout.receiveDevices, devicesFileOf);
-  const publishRules = publisher(
-    layout.receiveConnectionRules,
-    ({ connectionPolicy: { rules, limits } }) => ({
-      v: 1,
-      rules,
-      limits,
-    }),
-  );
+  const publishRules = publisher(layout.receiveConnectionRules, connectionRulesOf);
   function run(): void {
     publishRecipients();
     publishDevices();
@@ -59,31 +52,13 @@ export function receiveConfigJob(
   };
 }
 
-/** A storage format, read by `receive`. */
-interface ReceivePolicy {
-  readonly v: 1;
-  readonly domains: readonly string[];
-  readonly checks: Readonly<Record<string, RecipientCheck>>;
-  /** The users of domains that accept mail only for known users. */
-  readonly people: readonly string[];
-  /** Patterns for the recipients that the shared rules serve. */
-  readonly ruled: readonly string[];
-  /** The same for organisations with their own rules, to whose domains the shared rules do not apply. */
-  readonly ownRules: readonly { readonly domains: readonly string[]; readonly ruled: readonly string[] }[];
-}
-
 /**
  * The recipients for which `receive` accepts incoming mail: our mail domains and their recipient checks, the known
  * users where required, and addresses that rules serve without a mailbox. All others are rejected during the SMTP
  * session, so that the gateway is not an open relay and sends no backscatter.
  */
-function recipientPolicyOf({
-  people,
-  policy,
-  organisations,
-  deputies,
-  directory,
-}: ReadModels): ReceivePolicy {
+function recipientPolicyOf(models: ReadModels): RecipientPolicyFile {
+  const { people, policy, organisations, deputies, directory } = models;
   const domains = [...people.domains()].sort((a, b) => (a.domain < b.domain ? -1 : 1));
   const known = new Set(domains.filter((d) => d.recipientCheck === 'people').map((d) => d.domain));
   const addresses = new Set<string>();
@@ -103,13 +78,13 @@ function recipientPolicyOf({
     ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {
       const own = policy.of(name).published;
-      const theirs = domains.filter(({ organisation }) => organisation === name);
-      return own
-        ? [{ domains: theirs.map(({ domain }) => domain), ruled: ruleOnlyRecipients(own.book) }]
-        : [];
+      const hosted = domains.filter(({ organisation }) => organisation === name).map(({ domain }) => domain);
+      return own ? [{ domains: hosted, ruled: ruleOnlyRecipients(own.book) }] : [];
     }),
   };
 }
+
+const connectionRulesOf = ({ connectionPolicy: { rules, limits } }: ReadModels) => ({ v: 1, rules, limits });
 
 /** The devices that count as internal, and their credentials. */
 function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {

@@ -12,6 +12,7 @@ import {
   externalRequestStream,
   seenBy,
 } from '#domain/pki/certificates/external-request.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
   challengeResponse,
@@ -75,12 +76,9 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
     const resume = writeOrder(order);
     const command = { type: 'PutOffExternalRequest', askAt, why: '', resume, instead, at } as const;
     const stream = externalRequestStream(address);
-    const result = await execute(ledger, externalRequestDecider, stream, command, {
-      requestId: `challenge|${spoolId}|${addressKey(address)}`,
-      actor: `node/${node}`,
-      reason: 'ACME challenge from a CA',
-      atMs: at,
-    });
+    const requestId = `challenge|${spoolId}|${addressKey(address)}`;
+    const meta = nodeMeta(node, requestId, 'ACME challenge from a CA', at);
+    const result = await execute(ledger, externalRequestDecider, stream, command, meta);
     return result.kind === 'done';
   }
 

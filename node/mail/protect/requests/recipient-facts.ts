@@ -1,7 +1,6 @@
 /** Gathers the facts about one recipient: the available protection methods, and the language and texts for notices. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { Language } from '#domain/kernel/language.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
@@ -13,6 +12,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
 import {
@@ -27,12 +27,10 @@ import type { UserDirectory } from '../directory/user-directory.ts';
 import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests.ts';
 import type { PolicyScope } from './policy-scope.ts';
 
-interface RecipientPorts {
-  readonly models: ReadModels;
+interface RecipientPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
   readonly judge: EncryptionValidator;
   readonly directory: UserDirectory;
   readonly search: Pick<PartnerKeySearch, 'summaryFor'>;
-  readonly nowMs: () => number;
 }
 
 /** The keys to encrypt to. */
@@ -40,7 +38,7 @@ export const partnerKeysOf = async (
   { models, judge }: Pick<RecipientPorts, 'models' | 'judge'>,
   address: string,
   nowMs: number,
-): Promise<{ certificate: Found; openPgp: Found }> => ({
+): Promise<EncryptionKeys> => ({
   certificate: await certificateFor(models, address, judge, nowMs),
   openPgp: await openPgpKeyFor(models, address, nowMs),
 });
@@ -60,12 +58,11 @@ export async function recipientKeys(
   const found = await partnerKeysOf(ports, address, nowMs);
   const { certificate, openPgp } = exact ? restrictToProfile(found, exact) : found;
   const isOurs = scope.isOurs(address);
+  const language = languageOf(models, address);
   return {
     address,
-    language: languageOf(models, address),
-    notices: models.notices.templateFor(address, models.people.organisationOf(address))?.[
-      languageOf(models, address)
-    ],
+    language,
+    notices: models.notices.templateFor(address, models.people.organisationOf(address))?.[language],
     ruleBook: scope.of(address),
     isOurs,
     enrolled: isOurs && models.people.person(address) !== null,
@@ -99,9 +96,6 @@ function capabilitiesOf(models: ReadModels, address: string): AlgorithmIdentifie
     })) ?? null
   );
 }
-
-export const languageOf = (models: ReadModels, address: string): Language =>
-  models.people.domainOf(address)?.settings.language ?? 'en';
 
 /** Never an external sender whose message is being forwarded. */
 const mayReceivePasswords = (sender: string | null, scope: PolicyScope): boolean =>

@@ -8,6 +8,7 @@ import type { SignMethod } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
+import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
@@ -33,13 +34,12 @@ import type {
 import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
-import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
+import { absenceOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
-export interface HandlerPorts {
-  readonly models: ReadModels;
+export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
   readonly judge: CertificateValidator;
   readonly directory: UserDirectory;
   readonly provision: ProvisionKeys;
@@ -56,7 +56,6 @@ export interface HandlerPorts {
   readonly challenges: ChallengeHandler;
   /** The organisation that a listener is bound to; null if it is shared. */
   readonly organisationOfListener: (listener: string) => string | null;
-  readonly nowMs: () => number;
 }
 
 type Handlers = { [Q in keyof Requests]: (params: Requests[Q][0]) => Promise<Requests[Q][1]> };
@@ -163,6 +162,7 @@ function policyFacts(
   };
   const author = zone === 'inside' ? authorOf(claim, sender, people) : NOT_FROM_INSIDE;
   const person = author.address ?? sender;
+  const isLocal = person !== null && people.isOurs(person);
   return {
     position: models.position.toString(),
     ruleBook: scope.ruleBook,
@@ -181,11 +181,10 @@ function policyFacts(
           },
     author,
     authorKey: author.address === null ? null : existingOpenPgpKey(models, author.address, nowMs),
-    senderLanguage: person !== null && people.isOurs(person) ? languageOf(models, person) : null,
-    senderNotices:
-      person !== null && people.isOurs(person)
-        ? models.notices.templateFor(person, models.people.organisationOf(person))
-        : undefined,
+    senderLanguage: isLocal ? languageOf(models, person) : null,
+    senderNotices: isLocal
+      ? models.notices.templateFor(person, models.people.organisationOf(person))
+      : undefined,
     stranger: zone === 'inside' ? externalSenderOf(claim, sender, author, people) : null,
     cloud: cloudRoutingOf(models.cloudServers, request),
   };

@@ -8,6 +8,7 @@
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -20,12 +21,10 @@ import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
-interface HoldPorts {
-  readonly layout: Layout;
+interface HoldPorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
   readonly ending: Pick<MessageFinisher, 'end'>;
-  readonly nowMs: () => number;
 }
 
 export async function quarantineMessage(job: SpooledJob, reason: string, ports: HoldPorts): Promise<void> {

@@ -5,12 +5,13 @@
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { dropStaleHolds, STOPPED } from '#node/storage/spool/hold-folder.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spooledFileOf } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { Dispatcher } from './dispatcher.ts';
@@ -48,12 +49,8 @@ interface SpoolCommandPorts {
 export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
   const { layout, keys, dispatch, isPaused } = ports;
 
-  async function headerOf(spoolId: string): Promise<SpoolHeader> {
-    const path = spooledFileOf(layout, spoolId);
-    const file = await openSealedFile<SpoolHeader>(path, (box) => keys.openSealedKey({ box }));
-    file.close();
-    return file.header;
-  }
+  const headerOf = async (spoolId: string): Promise<SpoolHeader> =>
+    withSealedFile(spooledFileOf(layout, spoolId), keys, ({ header }: OpenedFile<SpoolHeader>) => header);
 
   async function envelopeOf(spoolId: string): Promise<SpooledEnvelope | null> {
     if (!isSpoolId(spoolId)) return null;

@@ -4,7 +4,7 @@
  * If DKIM is checked, a report without a valid signature is ignored (§3). Otherwise it is marked as unverified.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -53,7 +53,7 @@ function reportIn({ entity, octets, checked }: ClassifiedMail): TlsReport | null
 
 function write(report: StoredReport, folder: string): void {
   // Deduplicates repeated reports.
-  const id = createHash('sha256').update(`${report.organisation}\n${report.id}`).digest('hex').slice(0, 32);
+  const id = hash('sha256', `${report.organisation}\n${report.id}`).slice(0, 32);
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   // The date prefix makes the oldest sort first.
   const day = new Date(report.toMs).toISOString().slice(0, 10);

@@ -31,10 +31,8 @@ export function reportMail({ facts, to, nowMs, messageId, packed }: ReportMail):
     structuredField('MIME-Version', '1.0'),
     Buffer.from(`Content-Type: multipart/report; report-type="tlsrpt";\r\n boundary="${boundary}"\r\n`),
   ]);
-  const lines =
-    Buffer.from(packed)
-      .toString('base64')
-      .match(new RegExp(`.{1,${LINE_CHARS}}`, 'g')) ?? [];
+  const base64 = Buffer.from(packed).toString('base64');
+  const lines = base64.match(new RegExp(`.{1,${LINE_CHARS}}`, 'g')) ?? [];
   const body = [
     '',
     `--${boundary}`,
@@ -74,9 +72,7 @@ const reportIdOf = (facts: ReportFacts): string =>
 /** §5.1 */
 function reportFileOf(facts: ReportFacts): string {
   const { fromMs, toMs } = boundsOf(facts.day);
-  return [submitterOf(facts), facts.domain, fromMs / 1000, toMs / 1000 - 1, facts.node]
-    .join('!')
-    .concat('.json.gz');
+  return `${submitterOf(facts)}!${facts.domain}!${fromMs / 1000}!${toMs / 1000 - 1}!${facts.node}.json.gz`;
 }
 
 export function reportBody(facts: ReportFacts): string {

@@ -18,13 +18,13 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
+import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
 import {
   mailboxRecord,
   partnerLanguageOf,
   queueMailboxRecord,
 } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
@@ -41,11 +41,8 @@ import type { HandOverPorts } from './hand-over-password.ts';
 
 const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
 
-export interface ChangePorts
-  extends Pick<HandOverPorts, 'models' | 'feed' | 'pdfKeys' | 'node' | 'nowMs' | 'log'> {
+export interface ChangePorts extends Omit<ProtectContext, 'settings'>, Pick<HandOverPorts, 'pdfKeys'> {
   readonly ledger: HandOverPorts['ledger'] & Pick<LedgerPort, 'status'>;
-  readonly layout: Layout;
-  readonly hostname: string;
   readonly finish: FinishSystemMail;
   /** Whether this gateway is the one that runs the job. */
   readonly leads: () => Promise<boolean>;
@@ -58,25 +55,19 @@ export function accountChangesJob(ports: ChangePorts): Job {
 
 type Due = 'expire' | 'tell' | 'remind';
 
-interface DueAccount {
-  readonly account: WebmailAccount;
-  readonly what: Due;
-}
-
 export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   const { models, ledger, leads } = ports;
   const { webmail } = models;
   if (webmail.policy.url === null || webmail.servers().length === 0) return;
   const due = [...webmail.accounts()].flatMap((account) => {
     const what = dueOf(ports, account);
-    return what === null ? [] : [{ account, what }];
+    return what === null ? [] : [() => handleDue(ports, account, what)];
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
-  const tasks = due.map((item) => () => handleDue(ports, item));
-  await runAll(tasks, isLogReadOnly);
+  await runAll(due, isLogReadOnly);
 }
 
-async function handleDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {
+async function handleDue(ports: ChangePorts, account: WebmailAccount, what: Due): Promise<void> {
   const { untold: unpublished, reminders } = account;
   if (what === 'expire') await record(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
   if (what === 'tell' && unpublished !== null) {
@@ -95,7 +86,7 @@ function dueOf({ models, nowMs }: ChangePorts, account: WebmailAccount): Due | n
   if (invitedUntil !== null && nowMs() >= invitedUntil) return 'expire';
   if (unpublished !== null) return 'tell';
   const { remindAfterDays } = models.pdf.policy.registration;
-  const days = [...remindAfterDays].sort((a, b) => a - b)[reminders];
+  const days = remindAfterDays.toSorted((a, b) => a - b)[reminders];
   return invitedUntil !== null && days !== undefined && nowMs() >= openedAt + days * DAY_MS ? 'remind' : null;
 }
 
@@ -105,12 +96,8 @@ async function record(
   command: WebmailAccountCommand,
 ): Promise<void> {
   const { address, version } = account;
-  const meta = {
-    requestId: `webmail|${command.type}|${address}|${version}`,
-    actor: `node/${node}`,
-    reason: command.type === 'ExpireWebmailInvitation' ? 'the invitation has ended' : '',
-    atMs: command.at,
-  };
+  const reason = command.type === 'ExpireWebmailInvitation' ? 'the invitation has ended' : '';
+  const meta = nodeMeta(node, `webmail|${command.type}|${address}|${version}`, reason, command.at);
   await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, meta);
   await catchUp({ ledger, feed });
 }

@@ -1,6 +1,7 @@
 /** Sends a webmail account's password to the messenger, if the policy has one (docs/guides/pdfmail.md), and records that once. */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
@@ -8,23 +9,17 @@ import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp } from '../context/context.ts';
 
-export interface HandOverPorts extends AccountPorts {
-  readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+export interface HandOverPorts
+  extends AccountPorts,
+    Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: AccountPorts['ledger'] & Pick<LedgerPort, 'head'>;
   readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signOrder'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailPassword'>;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
-  readonly node: string;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
 /** Returns false if the messenger did not accept it, and true if it did or there is nothing to send. */
@@ -38,25 +33,17 @@ export async function handOverPassword(
   if (delivery !== 'messenger' || messengerUrl === null || handedOver || chosenAt !== null) return true;
   const stream = webmailAccountStream(address);
   const order = `${stream}#${password}`;
-  const meta = {
-    requestId: `webmail|handed to the messenger|${order}`,
-    actor: `node/${ports.node}`,
-    reason: 'handed to the messenger',
-    atMs: ports.nowMs(),
-  };
+  const reason = 'handed to the messenger';
+  const meta = nodeMeta(ports.node, `webmail|${reason}|${order}`, reason, ports.nowMs());
   if (ports.outbox.holds(meta.requestId)) return true;
-  const result = await handOver(
-    ports,
-    messengerUrl,
-    {
-      order,
-      sender,
-      recipient: address,
-      password: await ports.pdfKeys.webmailPassword({ stream, version: password }),
-      language: partnerLanguageOf(ports.models, account, sender),
-    },
-    ports.nowMs(),
-  );
+  const request = {
+    order,
+    sender,
+    recipient: address,
+    password: await ports.pdfKeys.webmailPassword({ stream, version: password }),
+    language: partnerLanguageOf(ports.models, account, sender),
+  };
+  const result = await handOver(ports, messengerUrl, request, ports.nowMs());
   if (result.kind === 'failed') {
     ports.log.warn({ detail: result.detail }, 'the messenger did not accept a password');
     return false;

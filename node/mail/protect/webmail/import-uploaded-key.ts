@@ -16,6 +16,7 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { importCommand } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -83,6 +84,9 @@ async function notifyOwner(
   });
 }
 
+const hasAddress = (addresses: readonly string[], address: string): boolean =>
+  addresses.some((item) => addressKey(item) === addressKey(address));
+
 const hasOnlyAddress = (addresses: readonly string[], address: string): boolean =>
   addresses.length > 0 && addresses.every((item) => addressKey(item) === addressKey(address));
 
@@ -94,24 +98,15 @@ async function importCertificates(
 ): Promise<void> {
   const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
   const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
-  const hasAddress = (addresses: readonly string[]): boolean =>
-    addresses.some((item) => addressKey(item) === addressKey(address));
   // CAs first, so that the leaf never lacks its path.
   for (const item of facts.toSorted(
     (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
   )) {
     const isCa = item.usages.includes('ca');
-    if (!isCa && !hasAddress(item.addresses)) continue;
+    if (!isCa && !hasAddress(item.addresses, address)) continue;
     const stream = certificateStream(item.sha256);
     const meta = metaOf(item.sha256);
-    const keyKnownFor = models.certificates.addressesOfKey(item.publicKeySha256);
-    const command = {
-      type: 'ImportCertificate' as const,
-      ...item,
-      origin: 'signed-mail' as const,
-      keyKnownFor,
-      at: meta.atMs,
-    };
+    const command = importCommand(models, item, 'signed-mail', meta.atMs);
     const result = await execute(ledger, certificateDecider, stream, command, meta);
     if (result.kind === 'refused' || isCa || !hasOnlyAddress(item.addresses, address)) continue;
     if (result.state.status !== 'known' || result.state.trust !== 'by-path') continue;
@@ -133,8 +128,7 @@ async function importOpenPgpKeys(
   const { keys } = await importPublicKeys(octets, { atMs: nowMs(), selfSignaturesOnly: true });
   for (const key of keys.slice(0, KEYS_MAX)) {
     const { fingerprint } = key;
-    const hasAddress = key.addresses.some((item) => addressKey(item) === addressKey(address));
-    if (!hasAddress || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
+    if (!hasAddress(key.addresses, address) || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
     const stream = partnerKeyStream(fingerprint);
     const meta = metaOf(fingerprint);
     const command = {

@@ -5,6 +5,7 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import { recallItem } from '#node/partners/webmail-accounts/recall-message.ts';
@@ -21,7 +22,7 @@ export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
   const { models } = ports;
   return async (request) => {
     const { spoolId, sender, recipient } = request;
-    const senderLanguage = models.people.domainOf(sender)?.settings.language ?? 'en';
+    const senderLanguage = languageOf(models, sender);
     const waits = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
       ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
     try {
@@ -63,12 +64,7 @@ async function accountFor(
   const { models, node, nowMs } = ports;
   const { policy } = models.pdf;
   const known = models.webmail.account(recipient);
-  const metaOf = (what: string) => ({
-    requestId: `webmail|${what}|${spoolId}|${recipient}`,
-    actor: `node/${node}`,
-    reason: what,
-    atMs: nowMs(),
-  });
+  const metaOf = (what: string) => nodeMeta(node, `webmail|${what}|${spoolId}|${recipient}`, what, nowMs());
   if (known.status !== 'open') {
     const days = policy.registration.expiresAfterDays;
     const invitedUntil = policy.selfRegistration ? nowMs() + days * DAY_MS : null;
@@ -111,11 +107,8 @@ export const recallHandler =
         reason: 'by a reply to the notification',
         atMs: ports.nowMs(),
       };
-      const result = await recallItem(
-        ports,
-        { item, recipient: account.address, sender, by: 'sender' },
-        meta,
-      );
+      const recall = { item, recipient: account.address, sender, by: 'sender' } as const;
+      const result = await recallItem(ports, recall, meta);
       isFound ||= result !== 'none';
     }
     return isFound;

@@ -10,6 +10,7 @@ import {
 } from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
@@ -33,21 +34,11 @@ export async function announceAt(
   const everyMs = models.webmail.policy.announceEveryMinutes * MINUTE_MS;
   if (everyMs === 0) return null;
   const at = nowMs();
-  const meta = {
-    requestId: `webmail announced|${spoolId}|${address}`,
-    actor: `node/${node}`,
-    reason: 'a new webmail message',
-    atMs: at,
-  };
+  const meta = nodeMeta(node, `webmail announced|${spoolId}|${address}`, 'a new webmail message', at);
+  const stream = mailboxNotificationsStream(address);
   const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
   try {
-    const result = await execute(
-      ledger,
-      mailboxNotificationsDecider,
-      mailboxNotificationsStream(address),
-      command,
-      meta,
-    );
+    const result = await execute(ledger, mailboxNotificationsDecider, stream, command, meta);
     const last = result.kind === 'done' ? result.state.letters : undefined;
     return !last || last.item === spoolId ? null : last.at + everyMs;
   } catch (error) {
@@ -102,21 +93,11 @@ async function claimNotification(
   const isEnding = note.note === 'ending';
   const what = isEnding ? 'ending' : 'letters';
   const everyMs = isEnding ? ENDING_EVERY_MS : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
-  const meta = {
-    requestId: `webmail ${what}|${note.item}|${node}|${at}`,
-    actor: `node/${node}`,
-    reason: 'new webmail messages',
-    atMs: at,
-  };
+  const meta = nodeMeta(node, `webmail ${what}|${note.item}|${node}|${at}`, 'new webmail messages', at);
+  const stream = mailboxNotificationsStream(address);
   const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;
   try {
-    const result = await execute(
-      ledger,
-      mailboxNotificationsDecider,
-      mailboxNotificationsStream(address),
-      command,
-      meta,
-    );
+    const result = await execute(ledger, mailboxNotificationsDecider, stream, command, meta);
     const last = result.kind === 'done' ? result.state[what] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
     // The recipient was notified after the message arrived.

@@ -13,6 +13,7 @@ import {
   type SenderNotification,
 } from '#domain/partners/webmail/message-status.ts';
 import { type ReceiptKind, receiptNotice } from '#domain/partners/webmail/notices.ts';
+import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -75,12 +76,7 @@ async function change(
 ): Promise<MessageStatus> {
   const { ledger, node } = ports;
   const what = command.type === 'AnswerForLetter' ? command.server : command.type;
-  const meta = {
-    requestId: `webmail letter|${item}|${what}|${node}`,
-    actor: `node/${node}`,
-    reason: 'in webmail',
-    atMs: command.at,
-  };
+  const meta = nodeMeta(node, `webmail letter|${item}|${what}|${node}`, 'in webmail', command.at);
   const result = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
   return result.kind === 'done' ? result.state : messageStatusDecider.zero;
 }
@@ -112,7 +108,6 @@ async function notify(
       from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
       ...receiptNotice(language, notice),
       to,
-
       ...(about?.messageId && {
         original: parseHeader(Buffer.from(`Message-ID: ${about.messageId}\r\n\r\n`), 0),
       }),

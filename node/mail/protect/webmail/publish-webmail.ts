@@ -34,7 +34,7 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
   let published: string | null = null;
   let position = -1n;
 
-  async function publish(): Promise<void> {
+  async function run(): Promise<void> {
     const servers = models.webmail.servers();
     // No file is needed if no webmail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
@@ -57,13 +57,7 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     position = seen;
   }
 
-  return {
-    name: 'publish webmail servers',
-    intervalMs: POLL_MS,
-    run: publish,
-    runAtStart: true,
-    detached: true,
-  };
+  return { name: 'publish webmail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
 function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {

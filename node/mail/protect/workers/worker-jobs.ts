@@ -27,19 +27,14 @@ export function serveJobs<Job>(begin: (callMain: CallMain) => (job: Job) => Prom
 
   function handleMessage(message: ToWorker): void {
     if ('job' in message) {
-      run(message.input as Job).then(
-        (report) => post({ done: message.job, report }),
+      const { job, input } = message;
+      run(input as Job).then(
+        (report) => post({ done: job, report }),
         (error: Error & { code?: string }) => {
           const reason = waitReason(error);
           const fault = faultOf(error.code);
-          if (fault === 'mail') post({ failed: message.job, reason });
-          else
-            post({
-              later: message.job,
-              reason,
-              doubtful: fault === 'doubtful',
-              forEver: mayBePermanent(error),
-            });
+          if (fault === 'mail') post({ failed: job, reason });
+          else post({ later: job, reason, doubtful: fault === 'doubtful', forEver: mayBePermanent(error) });
         },
       );
       return;

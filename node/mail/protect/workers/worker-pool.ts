@@ -125,12 +125,8 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
           post({ answer: message.call, error: { code, text } }),
       );
     } else if ('later' in message) {
-      slot.jobs.get(message.later)?.({
-        kind: 'later',
-        reason: message.reason,
-        doubtful: message.doubtful,
-        ...(message.forEver && { forEver: true }),
-      });
+      const { later, reason, doubtful, forEver } = message;
+      slot.jobs.get(later)?.({ kind: 'later', reason, doubtful, ...(forEver && { forEver }) });
     } else if ('failed' in message) {
       slot.jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });
     } else {
@@ -139,11 +135,8 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   }
 
   function freeSlot(isSmall: boolean): Slot | null {
-    const at = chooseWorker(shared, {
-      isSmall,
-      perWorkerMax: options.perWorkerMax,
-      nowMs: performance.now(),
-    });
+    const { perWorkerMax } = options;
+    const at = chooseWorker(shared, { isSmall, perWorkerMax, nowMs: performance.now() });
     if (at === null) return null;
     const slot = shared[at] ?? open(false);
     shared[at] = slot;

@@ -68,13 +68,10 @@ export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer
 }
 
 function peerOf(server: z.infer<typeof file>['servers'][number]): CloudPeer {
-  const { name, kind, domains, tenantId, ranges, unverified, proofs, mailboxHost } = server;
+  const { domains, proofs, ranges, unverified } = server;
   return {
-    name,
-    kind,
+    ...server,
     domains: new Set(domains),
-    tenantId,
-    mailboxHost,
     proofs: proofs.map((digest) => Buffer.from(digest, 'base64url')),
     ranges: blockListOf(ranges),
     unverified: blockListOf(unverified),

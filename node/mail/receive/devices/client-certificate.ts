@@ -109,13 +109,13 @@ function hasStrongKey({ publicKey }: X509Certificate): boolean {
 }
 
 function bySubject(): Map<string, TrustedCa[]> {
-  const found = new Map<string, TrustedCa[]>();
-  const add = (pem: string, name: string | null): void => {
+  const parse = (pem: string, name: string | null): TrustedCa => {
     const certificate = new X509Certificate(pem);
-    const same = found.get(certificate.subject) ?? [];
-    found.set(certificate.subject, [...same, { certificate, name: name ?? plainHex(certificate) }]);
+    return { certificate, name: name ?? plainHex(certificate) };
   };
-  for (const pem of customCas) add(pem, null); // Configured CAs take precedence.
-  for (const pem of publicCas ?? getCACertificates('default')) add(pem, 'public');
-  return found;
+  const all = [
+    ...customCas.map((pem) => parse(pem, null)), // Configured CAs take precedence.
+    ...(publicCas ?? getCACertificates('default')).map((pem) => parse(pem, 'public')),
+  ];
+  return Map.groupBy(all, ({ certificate }) => certificate.subject);
 }

@@ -5,6 +5,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -47,11 +48,7 @@ export type DeviceActivity = z.infer<typeof deviceActivitySchema>;
 
 /** Returns null if the file is missing or truncated. */
 export function parseDeviceActivity(text: string | null): DeviceActivity | null {
-  try {
-    return text === null ? null : deviceActivitySchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  return text === null ? null : (deviceActivitySchema.safeParse(parseJsonOrNull(text)).data ?? null);
 }
 
 export interface DeviceActivityLog {
@@ -104,14 +101,14 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
 export function recordTlsFailure(
   error: Error & {
     readonly code?: string;
-    readonly meta?: { readonly message?: string };
+    readonly meta?: { readonly message?: string; readonly remoteAddress?: string };
     readonly remoteAddress?: string;
   },
   activity: DeviceActivityLog,
 ): void {
   const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
   const why = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
-  const peer = error.remoteAddress ?? (error.meta as { remoteAddress?: string } | undefined)?.remoteAddress;
+  const peer = error.remoteAddress ?? error.meta?.remoteAddress;
   // A plain disconnect is a port scan or a device that was switched off.
   if (why !== null && peer) activity.refused({ peer, device: null, why, detail: '' });
 }

@@ -38,15 +38,11 @@ const devicesFile = z.object({
 
 export type DevicesFile = z.infer<typeof devicesFile>;
 
-export interface RegisteredDevice {
-  readonly name: string;
+export interface RegisteredDevice
+  extends Readonly<Omit<DevicesFile['devices'][number], 'senders' | 'peers' | 'passwords'>> {
   readonly mayWriteAs: Matcher;
   readonly isAllowedFrom: PeerMatcher;
-  readonly byAddress: boolean;
-  readonly mailsPerHour: number | null;
-  readonly endsAtMs: number | null;
   readonly passwords: readonly { readonly verifier: ScramVerifier; readonly untilMs: number | null }[];
-  readonly certificates: readonly z.infer<typeof certificate>[];
 }
 
 /** The verifiers of the currently valid passwords. */

@@ -11,14 +11,14 @@ export interface FollowPorts {
   /** Durable once it resolves. Rejects with `QueueWriteError`. */
   readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
   /** Reports progress to the gateway that holds the replica. */
-  readonly news: Pick<ProgressClient, 'notify'>;
+  readonly progress: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;
   readonly log: Log;
 }
 
 /** Returns false if the follow-ups cannot be queued now. The message is then delivered again. */
 export async function queueFollowUps(
-  { follow, news, now, log }: FollowPorts,
+  { follow, progress, now, log }: FollowPorts,
   { header }: Attempt,
   results: readonly DeliveryResult[],
 ): Promise<boolean> {
@@ -28,7 +28,7 @@ export async function queueFollowUps(
     // A follow-up's lifetime starts now, because its predecessor may have waited for days.
     await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));
     for (const { header: next } of then)
-      news.notify({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });
+      progress.notify({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });
     return true;
   } catch (error) {
     if (!(error instanceof QueueWriteError)) throw error;

@@ -119,11 +119,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
         ? requireTlsFailure(connection)
         : requiredByDomain(connection, dialled.demand);
       // A password is never sent in plain text.
-      failed.push({
-        server,
-        error,
-        mayFallBack: isOptional && connection.isTlsFailure && spec.user === null,
-      });
+      const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
+      failed.push({ server, error, mayFallBack });
     }
     // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
     const decisive =
@@ -189,15 +186,9 @@ export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteS
       outcome instanceof ConnectionError
         ? failureOfError(outcome)
         : failureOfConnection(outcome, requirement, hostname);
+    const host = hostname.toLowerCase();
     if (fault !== 'network')
-      statistics.note({
-        domain: route.domain,
-        demand: requirement,
-        host: hostname.toLowerCase(),
-        address,
-        from,
-        fault,
-      });
+      statistics.note({ domain: route.domain, demand: requirement, host, address, from, fault });
   };
 }
 

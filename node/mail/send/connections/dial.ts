@@ -51,8 +51,6 @@ const resolver = new Resolver({ timeout: 4000, tries: 3 });
 export const systemRecords: ResolveRecords = async (domain, type) =>
   (await resolver.resolve(domain, type)) as unknown[];
 
-const NOTHING = { policies: null, dns: null };
-
 /** `source` applies to SMTP connections to other servers. */
 export function createDial(mx: MxResolver, source: Source = {}): Dial {
   return (spec, given) => {
@@ -70,7 +68,7 @@ function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxReso
   const isNamed = route.kind === 'mx' && route.isNamed === true;
   return {
     ...mx,
-    ...(ignoresDemands ? NOTHING : {}),
+    ...(ignoresDemands ? { policies: null, dns: null } : {}),
     ...(isNamed ? { blockLocalAddresses: false, own: undefined } : {}),
   };
 }

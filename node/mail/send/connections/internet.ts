@@ -9,7 +9,7 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { stsPolicies } from '../tls/sts-policies.ts';
 import type { TlsStatistics } from '../tls/tls-statistics.ts';
-import { createDial, type Dial, dialWithFailover, systemRecords } from './dial.ts';
+import { createDial, type Dial, dialWithFailover, type MxResolver, systemRecords } from './dial.ts';
 
 const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the timeout to the sender. The first message waits for it.
 const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
@@ -39,22 +39,13 @@ export function internetDialler(
   const { stop } = startJobs(log, [
     { name: 'renew MTA-STS policies', intervalMs: RENEW_POLL_MS, run, detached: true },
   ]);
-  return {
-    dial: dialWithFailover(
-      createDial(
-        {
-          resolveRecords: systemRecords,
-          blockLocalAddresses: true,
-          own: { name: settings.hostname, addresses: ownAddresses },
-          dns,
-          policies,
-          onNoneFit: (domain, requirement, fault) =>
-            statistics.note({ domain, demand: requirement, host: '', address: '', fault }),
-        },
-        settings.send,
-      ),
-      now,
-    ),
-    stop,
+  const resolver: MxResolver = {
+    resolveRecords: systemRecords,
+    blockLocalAddresses: true,
+    own: { name: settings.hostname, addresses: ownAddresses },
+    dns,
+    policies,
+    onNoneFit: (domain, demand, fault) => statistics.note({ domain, demand, host: '', address: '', fault }),
   };
+  return { dial: dialWithFailover(createDial(resolver, settings.send), now), stop };
 }

@@ -161,7 +161,7 @@ export function mxRecords(
 const normalised = (host: string): string => host.toLowerCase().replace(/\.$/, '');
 
 function best(records: readonly MxRecord[]): MxRecord[] {
-  return [...records].sort((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
+  return records.toSorted((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
 }
 
 /** mx-connect's sort by preference is stable, so this order survives among equals. */

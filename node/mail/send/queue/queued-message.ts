@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import { type SevenBitForm, sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
+import { bufferOver } from '#domain/formats/mime/text.ts';
 import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { ContentFacts, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -37,38 +38,34 @@ export interface QueuedMessage {
 export async function openQueuedMessage(path: string, openBox: OpenBox): Promise<QueuedMessage> {
   const file = await openSealedFile<QueueHeader>(path, openBox);
   const { octets } = file;
-  if (octets.sizeBytes > SMALL_BYTES_MAX) {
-    const facts = factsOf(octets);
-    return {
-      header: file.header,
-      facts,
-      heldBytes: 0,
-      headerBytes: () => headerBytesOf(octets),
-      content: (form = UNCHANGED) => Readable.from(piecesIn(form, octets, facts), { objectMode: false }),
-      sizeIn: (form) => sizeIn(form, octets, facts),
-      close: file.close,
-    };
-  }
+  if (octets.sizeBytes > SMALL_BYTES_MAX) return { ...streamed(file.header, octets), close: file.close };
   try {
     const pieces = [...octets.chunks()];
-    const first = pieces[0] ?? new Uint8Array(0);
-    const bytes =
-      pieces.length > 1 ? Buffer.concat(pieces) : Buffer.from(first.buffer, first.byteOffset, first.length);
+    const bytes = pieces.length > 1 ? Buffer.concat(pieces) : bufferOver(pieces[0] ?? new Uint8Array(0));
     const whole = octetsOf(bytes);
-    const facts = factsOf(whole);
+    const message = streamed(file.header, whole);
     return {
-      header: file.header,
-      facts,
+      ...message,
       heldBytes: bytes.length,
-      headerBytes: () => headerBytesOf(whole),
       content: (form = UNCHANGED) =>
-        form.asciiHeader || form.sevenBit ? Buffer.concat([...piecesIn(form, whole, facts)]) : bytes,
-      sizeIn: (form) => sizeIn(form, whole, facts),
+        form.asciiHeader || form.sevenBit ? Buffer.concat([...piecesIn(form, whole, message.facts)]) : bytes,
       close: () => {},
     };
   } finally {
     file.close();
   }
+}
+
+function streamed(header: QueueHeader, octets: Octets): Omit<QueuedMessage, 'close'> {
+  const facts = factsOf(octets);
+  return {
+    header,
+    facts,
+    heldBytes: 0,
+    headerBytes: () => headerBytesOf(octets),
+    content: (form = UNCHANGED) => Readable.from(piecesIn(form, octets, facts), { objectMode: false }),
+    sizeIn: (form) => sizeIn(form, octets, facts),
+  };
 }
 
 function factsOf(octets: Octets): ContentFacts {

@@ -73,15 +73,8 @@ function deferredMessageOf(state: QueuedState, line: string, lookAt: LookAt): De
   return { line, nextAtMs, held, heldUntilMs, unreachable, lookAtMs: lookAt(state), asksFor, isCancelled };
 }
 
-interface Loaded {
-  readonly waiting: Map<string, DeferredMessage>;
-  readonly left: Set<string>;
-  readonly lines: number;
-  /** The end of the last complete line. */
-  readonly sizeBytes: number;
-}
-
-function load(path: string, log: Log, lookAt: LookAt): Loaded {
+/** `sizeBytes` is the end of the last complete line. */
+function load(path: string, log: Log, lookAt: LookAt) {
   const waiting = new Map<string, DeferredMessage>();
   const left = new Set<string>();
   let lines = 0;

@@ -15,6 +15,8 @@ import {
 import { isUsable, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
+type TlsaAnswer = Pick<Tlsa, 'usage' | 'selector'> & { matchingType: number; certificate: Uint8Array };
+
 const TLSA_MAX = 50; // Far more than any key rollover needs.
 
 /** `nextHop` is the recipient domain and its CNAME target. Returns null if the server has no secure TLSA records. */
@@ -46,12 +48,7 @@ async function basesOf(dns: SecureDns, host: string): Promise<string[]> {
 }
 
 function tlsaIn(data: unknown): Tlsa {
-  const { usage, selector, matchingType, certificate } = data as {
-    usage: number;
-    selector: number;
-    matchingType: number;
-    certificate: Uint8Array;
-  };
+  const { usage, selector, matchingType, certificate } = data as TlsaAnswer;
   return { usage, selector, matching: matchingType, data: certificate };
 }
 

@@ -2,7 +2,7 @@
  * Long-polls one webmail server: pairs the gateway with it, sends the settings and fetches submitted items. A server
  * that hangs or misbehaves does not affect the others.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -133,7 +133,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       .catch(() => {}); // The next poll fails too, and reports the error.
   };
   return {
-    client: client,
+    client,
     update(next) {
       shared = next;
       if (known !== null) inBackground(register);
@@ -152,7 +152,4 @@ const isSame = (item: unknown, other: unknown): boolean => JSON.stringify(item) 
 
 /** Identifies the cluster. It is the same on all its gateways and reveals nothing. */
 const ownerOf = (settings: object): string =>
-  createHash('sha256')
-    .update(`owner of mailboxes ${(settings as { nameKey?: string }).nameKey ?? ''}`)
-    .digest('hex')
-    .slice(0, 32);
+  hash('sha256', `owner of mailboxes ${(settings as { nameKey?: string }).nameKey ?? ''}`).slice(0, 32);

@@ -6,6 +6,7 @@
  * but loses nothing.
  */
 
+import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -15,6 +16,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import {
   NO_WEBMAIL,
   type WebmailFile,
+  type WebmailProblem,
   type WebmailRoute,
   type WebmailServerState,
   type WebmailState,
@@ -31,12 +33,6 @@ export interface PollerPorts {
   /** This gateway's name. */
   readonly gateway: string;
   readonly dial: DialServer;
-  /** Reports the files in a folder repeatedly until it is stopped. */
-  readonly watch: (
-    folder: string,
-    onFile: (file: string) => void,
-    log: Log,
-  ) => Promise<{ readonly stop: () => void }>;
   readonly now: () => number;
   /** Called when a server becomes reachable. */
   readonly onBack: (name: string) => void;
@@ -56,7 +52,7 @@ interface Server {
 }
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
-  const { layout, gateway, dial, watch, now, onBack, log } = ports;
+  const { layout, gateway, dial, now, onBack, log } = ports;
   const posts = await openPostsFolder(layout.webmailPosts);
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
@@ -141,7 +137,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     void stopped.finally(() => stopping.delete(stopped));
   }
 
-  const watcher = await watch(
+  const watcher = await watchedFolder(
     layout.webmailPosts,
     (file) => {
       const name = endedPost(file);
@@ -175,10 +171,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   };
 }
 
-function problemOf({
-  counts,
-  lost,
-}: PollResponse): Pick<NonNullable<WebmailServerState['problem']>, 'kind' | 'text'> | null {
+function problemOf({ counts, lost }: PollResponse): { kind: WebmailProblem; text: string } | null {
   if (lost > 0) return { kind: 'damaged', text: `the files of ${lost} messages are missing from its disk` };
   if (counts.freeBytes < counts.freeBytesMin)
     return { kind: 'full', text: 'its disk is full and it cannot accept mail' };

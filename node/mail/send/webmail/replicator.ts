@@ -121,7 +121,7 @@ export function createReplicator(ports: {
   return {
     onResults(client, response) {
       const isBack = !online.has(client.route.name);
-      online.set(client.route.name, { client: client, response: response });
+      online.set(client.route.name, { client, response });
       if (isBack && timer)
         resume(); // The pause may have been caused by this server.
       else schedule();
@@ -169,13 +169,10 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
   let { number } = await to.call('GET', `/seen/${store}`, seenSchema);
   while (number < last) {
     const { changes } = await from.call('GET', `/changes?after=${number}`, changesSchema);
-    const [newest] = changes.slice(-1);
+    const newest = changes.at(-1);
     if (!newest) break;
-    await copyRows(
-      from,
-      to,
-      changes.map(({ key, row }) => ({ key, row })),
-    );
+    const rows = changes.map(({ key, row }) => ({ key, row }));
+    await copyRows(from, to, rows);
     number = newest.number;
     await to.send('PUT', `/seen/${store}`, { number });
     await acquireLease(); // Renews the lease.
@@ -198,16 +195,14 @@ async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: str
 /** Restores content that is missing from the disk of `to`. */
 async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
   const { rows } = await to.call('GET', '/lost', lostSchema);
-  await each(rows, (row) => copyContent(from, to, row));
+  await copyContents(from, to, rows);
 }
 
 async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
   const { wanted } = await to.call('POST', '/rows', wantedSchema, { rows });
   const wantedKeys = new Set(wanted);
-  await each(
-    rows.filter(({ key }) => wantedKeys.has(key)),
-    (row) => copyContent(from, to, row),
-  );
+  const missing = rows.filter(({ key }) => wantedKeys.has(key));
+  await copyContents(from, to, missing);
 }
 
 async function copyContent(from: ServerClient, to: ServerClient, { key, row }: Row): Promise<void> {
@@ -221,10 +216,10 @@ async function copyContent(from: ServerClient, to: ServerClient, { key, row }: R
   }
 }
 
-async function each(rows: readonly Row[], run: (row: Row) => Promise<void>): Promise<void> {
+async function copyContents(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
   const remaining = [...rows];
   const next = async (): Promise<void> => {
-    for (let row = remaining.shift(); row; row = remaining.shift()) await run(row);
+    for (let row = remaining.shift(); row; row = remaining.shift()) await copyContent(from, to, row);
   };
   await Promise.all(Array.from({ length: CONCURRENCY }, next));
 }

@@ -97,11 +97,15 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     });
   }
 
-  async function checked(httpRequest: Promise<IncomingMessage>): Promise<IncomingMessage> {
-    const result = await httpRequest;
+  async function checked(
+    method: Method,
+    path: string,
+    content: Buffer | Octets | null,
+  ): Promise<IncomingMessage> {
+    const result = await send(method, path, content);
     const { statusCode = 0 } = result;
     if (statusCode === 200 || statusCode === 204) return result;
-    const text = (await textOf(result, JSON_BYTES_MAX)).trim().slice(0, FAULT_CHARS_MAX);
+    const text = (await textOf(result)).trim().slice(0, FAULT_CHARS_MAX);
     throw new ServerError(KINDS[statusCode] ?? 'other', text || `HTTP status ${statusCode}`, statusCode);
   }
 
@@ -109,12 +113,12 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     body === undefined ? null : Buffer.from(JSON.stringify(body));
 
   return {
-    route: route,
+    route,
     async send(method, path, body) {
-      (await checked(send(method, path, jsonOf(body)))).resume();
+      (await checked(method, path, jsonOf(body))).resume();
     },
     async call(method, path, schema, body) {
-      const text = await textOf(await checked(send(method, path, jsonOf(body))), JSON_BYTES_MAX);
+      const text = await textOf(await checked(method, path, jsonOf(body)));
       try {
         return schema.parse(JSON.parse(text));
       } catch {
@@ -122,11 +126,11 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
       }
     },
     async fetch(path) {
-      const octets = await checked(send('GET', path, null));
+      const octets = await checked('GET', path, null);
       return { octets, sizeBytes: Number(octets.headers['content-length'] ?? 0) };
     },
     async upload(path, content) {
-      (await checked(send('PUT', path, content))).resume();
+      (await checked('PUT', path, content)).resume();
     },
     close() {
       isClosed = true;
@@ -158,13 +162,13 @@ async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSock
   }
 }
 
-async function textOf(result: IncomingMessage, bytesMax: number): Promise<string> {
+async function textOf(result: IncomingMessage): Promise<string> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   try {
     for await (const piece of result as AsyncIterable<Buffer>) {
       bytes += piece.length;
-      if (bytes > bytesMax) throw new ServerError('other', 'the response is too long');
+      if (bytes > JSON_BYTES_MAX) throw new ServerError('other', 'the response is too long');
       pieces.push(piece);
     }
   } catch (error) {

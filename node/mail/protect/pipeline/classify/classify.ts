@@ -6,22 +6,18 @@ import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import type { PolicyContext, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
+import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import { planMail } from '../plan/decide.ts';
 import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
 import { findKeys } from './find-keys.ts';
-import { classify, keysToFind } from './gather-facts.ts';
-
-export interface Classification extends PolicyContext<PolicySnapshot> {
-  readonly mail: ClassifiedMail;
-}
+import { type Classified, classify, keysToFind } from './gather-facts.ts';
 
 /** Also searches for recipient keys that a rule needs and that are not known yet. */
 export async function classifyWithKeys(
   parsed: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
   { callMain, settings }: PipelinePorts,
-): Promise<Classification> {
+): Promise<Classified<PolicySnapshot>> {
   const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('people', { addresses });
   const first = await classify(parsed, requestFacts, lookUpUsers);
   const ruleSetFor = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;

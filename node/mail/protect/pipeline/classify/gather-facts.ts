@@ -21,7 +21,7 @@ import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 /** Queries the directories for these addresses. The next facts response includes the results. */
 export type LookUpUsers = (addresses: readonly string[]) => Promise<unknown>;
 
-interface Classified<Policy> extends PolicyContext<Policy> {
+export interface Classified<Policy> extends PolicyContext<Policy> {
   readonly mail: ClassifiedMail;
 }
 
@@ -52,13 +52,14 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
     const ruleSetFor: RuleSetFor = (address) => known.policyOf(address).book;
-    const people = addressesToLookUp(classified, ruleSetFor).filter((address) => !lookedUp.has(address));
+    const required = collectAddresses(classified, ruleSetFor, requiredDirectoryLookups);
+    const people = required.filter((address) => !lookedUp.has(address));
     if (people.length > 0) {
       for (const address of people) lookedUp.add(address);
       await lookUpUsers(people);
       continue;
     }
-    const named = addressesInRules(classified, ruleSetFor);
+    const named = collectAddresses(classified, ruleSetFor, referencedAddresses);
     const missing = named.filter((address) => !recipientFacts.has(address));
     if (missing.length > 0) {
       others = [...others, ...missing];
@@ -80,45 +81,30 @@ const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
     .filter(({ defects }) => defects.includes('encoded-composite') && defects.includes('no-parts'))
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
 
-/** The addresses that a rule needs a directory lookup for. */
-function addressesToLookUp(
+/** The distinct addresses that `find` returns for the envelope recipients, each under its own rule set. */
+function collectAddresses(
   { header, facts, recipientFacts }: ClassifiedMail,
   ruleSetFor: RuleSetFor,
+  find: (...input: Parameters<typeof requiredDirectoryLookups>) => readonly string[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
-  const people = recipients.flatMap(({ address }) => {
+  const found = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
-    return recipient
-      ? requiredDirectoryLookups(ruleSetFor(address), facts, recipient, header.pastRules ?? [])
-      : [];
+    return recipient ? find(ruleSetFor(address), facts, recipient, header.pastRules ?? []) : [];
   });
-  return [...new Set(people)];
-}
-
-/** The addresses other than the recipients that the applicable rules refer to. */
-function addressesInRules(
-  { header, facts, recipientFacts }: ClassifiedMail,
-  ruleSetFor: RuleSetFor,
-  actions?: readonly ('forward' | 'alert')[],
-): string[] {
-  const recipients = header.portalCopy ? [] : header.envelope.recipients;
-  const named = recipients.flatMap(({ address }) => {
-    const recipient = recipientFacts.get(address);
-    return recipient
-      ? referencedAddresses(ruleSetFor(address), facts, recipient, header.pastRules ?? [], actions)
-      : [];
-  });
-  return [...new Set(named)];
+  return [...new Set(found)];
 }
 
 /** The recipients whose missing keys would affect the decision, with the relevant methods. */
 export function keysToFind(mail: ClassifiedMail, ruleSetFor: RuleSetFor): Map<string, readonly SignMethod[]> {
   const { header, facts, recipientFacts } = mail;
   const wanted = new Map<string, readonly SignMethod[]>();
+  if (header.portalCopy) return wanted;
   const own = header.envelope.recipients.map(({ address }) => address);
-  for (const address of header.portalCopy
-    ? []
-    : new Set([...own, ...addressesInRules(mail, ruleSetFor, ['forward'])])) {
+  const forwarded = collectAddresses(mail, ruleSetFor, (book, mailFacts, recipient, past) =>
+    referencedAddresses(book, mailFacts, recipient, past, ['forward']),
+  );
+  for (const address of new Set([...own, ...forwarded])) {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
     const methods = requiredKeys(ruleSetFor(address), facts, recipient, header.pastRules ?? []);

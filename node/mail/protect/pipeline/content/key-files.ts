@@ -26,17 +26,13 @@ export async function keyFilesFor(
   const { author } = facts;
   if (kinds.length === 0 || author === null) return NONE;
   const { certificates, openPgp } = await ports.callMain('keysToSend', { address: author, kinds });
+  const bundle = (): SmallFile => ({
+    name: `SMIME_${asName(author)}.p7b`,
+    mediaType: 'application/x-pkcs7-certificates',
+    octets: certificatesOnly(certificates),
+  });
   return {
-    smime:
-      certificates.length === 0
-        ? []
-        : [
-            {
-              name: `SMIME_${asName(author)}.p7b`,
-              mediaType: 'application/x-pkcs7-certificates',
-              octets: certificatesOnly(certificates),
-            },
-          ],
+    smime: certificates.length === 0 ? [] : [bundle()],
     openpgp: openPgp.map(({ owner, publicKey }) => ({
       name: `OpenPGP_${asName(owner)}.asc`,
       mediaType: 'application/pgp-keys',

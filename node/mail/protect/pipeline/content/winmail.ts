@@ -55,13 +55,9 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
   const result = unpackMail(octets, entity, { newBoundary, mediaTypeOf, insideSignatures });
   if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnread: result !== null };
   const read = entityOf(result.octets);
-  return read
-    ? {
-        mail: { ...read, ...(result.outlookOnly && { outlookOnly: result.outlookOnly }) },
-        notes: result.notes,
-        hasUnread: result.hasUnread,
-      }
-    : { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
+  if (!read) return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
+  const { outlookOnly, notes, hasUnread } = result;
+  return { mail: { ...read, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */

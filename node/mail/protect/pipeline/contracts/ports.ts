@@ -1,6 +1,6 @@
 /** The external dependencies of the pipeline stages. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
 import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
@@ -61,10 +61,9 @@ export interface PipelinePorts {
 /** The Message-ID of a notice about a message. It is stable across retries, so that mail clients suppress duplicates. */
 export function noticeId(
   { header }: Pick<ReceivedMail, 'header'>,
-  key: string,
-  to: string,
+  keys: readonly string[],
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {
-  const digest = createHash('sha256').update(`${header.spoolId}|${key}|${to}`).digest('hex');
+  const digest = hash('sha256', [header.spoolId, ...keys].join('|'));
   return `<${digest.slice(0, 32)}@${settings.hostname}>`;
 }

@@ -39,8 +39,10 @@ const CORRECTLY_SIGNED: readonly (SignatureProblem | undefined)[] = [
   'revoked',
 ];
 
+type ReceivedKey = OpenPgpKeyDescription & Pick<SentKey, 'origin'>;
+
 /** A key, merged from the stored copy and the one in the message. */
-type Found = OpenPgpKeyDescription & Pick<SentKey, 'origin'> & { readonly trusted: boolean };
+type Found = ReceivedKey & { readonly trusted: boolean };
 
 /** Like `openLayers`, but also uses and reports the keys in the message. */
 export async function openWithSentKeys(mail: MailContent, context: OpenContext): Promise<Opened> {
@@ -96,17 +98,14 @@ function withExtraKeys(callMain: CallMain, updates: readonly Found[]): CallMain 
     if (request !== 'openPgpSigners') return response;
     const { keys } = response as Requests['openPgpSigners'][1];
     const others = keys.filter(({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint));
-    const all = [
-      ...others,
-      ...updates.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted })),
-    ];
-    return { keys: all } as typeof response;
+    const added = updates.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted }));
+    return { keys: [...others, ...added] } as typeof response;
   };
 }
 
 /** Returns the unknown keys, and known keys merged with their updates. */
 export async function updatesIn(
-  sent: readonly (OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[],
+  sent: readonly ReceivedKey[],
   from: string,
   { ports, atMs }: { readonly ports: { readonly callMain: CallMain }; readonly atMs: number },
 ): Promise<Found[]> {
@@ -136,14 +135,14 @@ async function keysIn(
   inner: MailContent,
   from: string,
   atMs: number,
-): Promise<(OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[]> {
+): Promise<ReceivedKey[]> {
   const attached = [...entitiesOf(inner.entity)]
     .filter(isOpenPgpKeyFile)
     .slice(0, ATTACHED_MAX)
     .map((part) => ({ origin: 'mail' as const, bytes: gather(decodedBody(inner.octets, part)) }));
   const inHeader = isAutoReply(outer) ? null : autocryptKey(outer.entity.header, from);
   const files = [...attached, ...(inHeader ? [{ origin: 'autocrypt' as const, bytes: inHeader }] : [])];
-  const found = new Map<string, OpenPgpKeyDescription & Pick<SentKey, 'origin'>>();
+  const found = new Map<string, ReceivedKey>();
   for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {

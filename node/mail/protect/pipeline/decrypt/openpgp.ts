@@ -6,7 +6,7 @@ import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { asciiBytes, bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { charsetOf } from '#domain/mail/bare-text.ts';
@@ -131,7 +131,7 @@ const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
 /** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
 export async function openInlinePgp(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   const text = gather(decodedBody(mail.octets, mail.entity));
-  if (Buffer.from(text.buffer, text.byteOffset, text.byteLength).indexOf(ARMOUR_MARK) < 0) return null;
+  if (bufferOver(text).indexOf(ARMOUR_MARK) < 0) return null;
   const { message: _, ...request } = requestOf(text, context);
   const found = await openInline({ ...request, text });
   if (!found) return null;

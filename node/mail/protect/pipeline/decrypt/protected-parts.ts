@@ -151,14 +151,8 @@ function isBlank({ octets, entity }: MailContent): boolean {
 /** Returns the armoured text of a `multipart/alternative` whose HTML has the same content and can be dropped; otherwise null. */
 export function textWithTwin({ octets, entity }: MailContent): MimeEntity | null {
   const [text, html] = entity.children;
-  if (
-    entity.contentType.value !== 'multipart/alternative' ||
-    !text ||
-    !html ||
-    entity.children.length !== 2
-  ) {
-    return null;
-  }
+  if (entity.contentType.value !== 'multipart/alternative') return null;
+  if (!text || !html || entity.children.length !== 2) return null;
   const found = protectedPart({ octets, entity: text });
   const isTwin =
     html.contentType.value === 'text/html' && found?.form === 'inline' && found.what === 'encrypted';

@@ -3,7 +3,7 @@
  * suppressed for a few minutes and then repeated, in case it could not be recorded.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -31,9 +31,7 @@ function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement
   const octets = (parameters: Uint8Array | null): string =>
     parameters === null ? '' : Buffer.from(parameters).toString('hex');
   const algorithms = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
-  const replyCertificate = forAnswers
-    ? createHash('sha256').update(forAnswers.certificate).digest('hex')
-    : 'no certificate';
+  const replyCertificate = forAnswers ? hash('sha256', forAnswers.certificate) : 'no certificate';
   return `${certificate} ${replyCertificate} ${algorithms}`;
 }
 

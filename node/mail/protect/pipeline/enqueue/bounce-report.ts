@@ -1,5 +1,5 @@
 /** Builds the bounce for a message. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { enhancedCode } from '#domain/kernel/outcome.ts';
@@ -34,16 +34,13 @@ export interface BouncedMail
 
 /** Builds one report for all failed recipients (RFC 3464). It quotes only header fields. */
 export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'settings'>): OutgoingCopy | null {
-  const { smtpUtf8, dsn } = mail.header.envelope;
+  const { dsn } = mail.header.envelope;
   const sender = mail.header.envelope.sender ?? mail.facts.author;
   const returned = mail.returned.filter((r) => !r.recipient.notify?.includes('NEVER'));
   if (returned.length === 0 || sender === null) return null;
   const addresses = returned.map((r) => r.recipient.address);
   // Includes the recipients: a message can bounce in parts, and mail servers drop duplicates by Message-ID.
-  const id = createHash('sha256')
-    .update(['dsn', mail.header.spoolId, ...addresses].join('|'))
-    .digest('hex')
-    .slice(0, 32);
+  const id = hash('sha256', ['dsn', mail.header.spoolId, ...addresses].join('|')).slice(0, 32);
   const pieces = buildDsn({
     kind: 'failed',
     languages: reportLanguages(mail.senderLanguage),
@@ -73,7 +70,6 @@ export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'setti
     ...mail.header.envelope,
     sender: null,
     recipients: [to],
-    smtpUtf8,
     requireTls: false,
     body: '7BIT' as const,
     dsn: {},

@@ -53,9 +53,14 @@ function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; piec
     start = Buffer.concat([start, next.value]);
   }
   const end = start.indexOf(HEADER_END);
-  const all = function* (): Generator<Uint8Array> {
-    yield start;
-    for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+  return {
+    header: end < 0 ? null : parseHeader(start.subarray(0, end + 2), 0),
+    pieces: allOf([start], rest),
   };
-  return { header: end < 0 ? null : parseHeader(start.subarray(0, end + 2), 0), pieces: all() };
+}
+
+/** The pieces already read from a message, followed by the rest. */
+export function* allOf(read: readonly Uint8Array[], rest: Iterator<Uint8Array>): Generator<Uint8Array> {
+  yield* read;
+  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
 }

@@ -13,7 +13,7 @@ import { withBounceOptions } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type RecipientReport, type RecipientResult, recipientResults } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { markCopies } from './cloud-marks.ts';
+import { allOf, markCopies } from './cloud-marks.ts';
 import { type HoldReason, holdMail } from './quarantine.ts';
 import { queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
 
@@ -235,11 +235,6 @@ function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly co
     bytes += next.value.length;
   }
   return { isSmall: false, copy: { ...copy, pieces: allOf(held, pieces) } };
-}
-
-function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Generator<Uint8Array> {
-  yield* held;
-  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
 }
 
 /**

@@ -92,10 +92,8 @@ function reported({ address }: EnvelopeRecipient, heldBecause: string | null): R
 function headerOf(octets: Octets): MimeEntity {
   const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
   const ends = ['\r\n\r\n', '\n\n'].map((end) => start.indexOf(end)).filter((at) => at !== -1);
-  for (const bytes of [
-    start.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : start.length),
-    Buffer.alloc(0),
-  ]) {
+  const header = start.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : start.length);
+  for (const bytes of [header, Buffer.alloc(0)]) {
     const parsing = parseMime(octetsOf(bytes));
     if (parsing.kind === 'continue') return parsing.mail;
   }

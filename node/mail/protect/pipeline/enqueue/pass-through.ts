@@ -33,11 +33,8 @@ export async function passUnchanged(
   if (reason === null) return null;
   const { spoolId, session, envelope } = header;
   const { recipients, sender } = envelope;
-  const queueId = queueIdOf(
-    spoolId,
-    0,
-    recipients.map(({ address }) => address),
-  );
+  const addresses = recipients.map(({ address }) => address);
+  const queueId = queueIdOf(spoolId, 0, addresses);
   const queued = {
     v: 1,
     queueId,
@@ -58,7 +55,7 @@ export async function passUnchanged(
     position: facts.position,
     ruleBookPosition: facts.ruleBook.position,
     verdict: NO_PROTECTION,
-    recipients: recipients.map(({ address }) => ({
+    recipients: addresses.map((address) => ({
       recipient: address,
       rule: null,
       reasons: [reason],

@@ -2,7 +2,6 @@
  * Sends the author's keys in a separate message, for recipients whose copy must not be modified or is delayed. It is
  * signed, because most clients store a signer's certificate automatically and can then encrypt replies.
  */
-import { createHash } from 'node:crypto';
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
@@ -14,6 +13,7 @@ import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { entityOf } from '../content/content.ts';
 import { filesOfKinds } from '../content/key-files.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -24,7 +24,7 @@ export async function keyMails(
   mail: RewrittenMail,
   { senderLanguage }: FactsResponse,
   signers: Readonly<Record<SignMethod, Protector>>,
-  { settings }: PipelinePorts,
+  ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
   const owner = mail.facts.author;
   const messages: OutgoingNotice[] = [];
@@ -32,7 +32,6 @@ export async function keyMails(
     const files = filesOfKinds(mail.keyFiles, keysApart);
     if (owner === null || files.length === 0) continue;
     const key = `keys ${recipient}`;
-    const id = createHash('sha256').update(`${mail.header.spoolId}|${key}`).digest('hex').slice(0, 32);
     const languages = reportLanguages(senderLanguage ?? 'en');
     const text = buildNotice({
       from: owner,
@@ -42,7 +41,7 @@ export async function keyMails(
         .map((language) => noticeTexts(language)('publicKeys.text', { owner }))
         .join('\n\n--\n\n'),
       nowMs: mail.header.session.receivedAtMs,
-      messageId: `<${id}@${settings.hostname}>`, // Stable across retries.
+      messageId: noticeId(mail, [key], ports),
       kind: 'auto-generated',
     });
     const written = entityOf(octetsOf(gather(text)));
@@ -52,24 +51,11 @@ export async function keyMails(
     const version = { ...whole, verdict: NO_PROTECTION, opened: false };
     const copy = signedCopy(recipient, sign);
     const to = [recipient];
-    const group = {
-      index: 0,
-      copy,
-      version,
-      recipients: [{ address: recipient }],
-      encryptTo: to,
-      plannedFor: to,
-    };
+    const recipients = [{ address: recipient }];
+    const group = { index: 0, copy, version, recipients, encryptTo: to, plannedFor: to };
     const signed = await signers[sign](version, group, []);
-    const pieces = 'pieces' in signed ? signed.pieces : whole.octets.chunks();
-    messages.push({
-      key,
-      kind: 'mail',
-      sender: owner,
-      to: recipient,
-      zone: 'outside',
-      pieces: [gather(pieces)],
-    });
+    const pieces = [gather('pieces' in signed ? signed.pieces : whole.octets.chunks())];
+    messages.push({ key, kind: 'mail', sender: owner, to: recipient, zone: 'outside', pieces });
   }
   return messages;
 }

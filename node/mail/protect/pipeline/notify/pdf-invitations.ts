@@ -8,43 +8,28 @@ import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';
 
-type MailWithoutNotices = Omit<ProtectedMail, 'notices'>;
-
 export function pdfInvitations(
-  mail: MailWithoutNotices,
+  mail: Omit<ProtectedMail, 'notices'>,
   access: ReadonlyMap<string, PdfAccess>,
   ports: PipelinePorts,
 ): OutgoingNotice[] {
   const sender = responsibleSender(mail);
   if (sender === null) return [];
-  return [...access].flatMap(([recipient, { answer }]) =>
-    answer.kind !== 'waits' || answer.invitationLink === null
-      ? []
-      : [invitation(mail, { sender, recipient, answer, link: answer.invitationLink }, ports)],
-  );
-}
-
-interface Invitation {
-  readonly sender: string;
-  readonly recipient: string;
-  readonly answer: { readonly partnerLanguage: Language; readonly untilMs: number };
-  readonly link: string;
-}
-
-function invitation(mail: MailWithoutNotices, invite: Invitation, ports: PipelinePorts): OutgoingNotice {
-  const { sender, recipient, answer, link } = invite;
-  const key = `pdf-invitation ${recipient}`;
-  const pieces = invitationMail({
-    sender,
-    recipient,
-    language: answer.partnerLanguage,
-    link,
-    untilMs: answer.untilMs,
-    reminder: false,
-    nowMs: Date.now(),
-    messageId: noticeId(mail, key, recipient, ports),
+  return [...access].flatMap(([recipient, { answer }]): OutgoingNotice[] => {
+    if (answer.kind !== 'waits' || answer.invitationLink === null) return [];
+    const key = `pdf-invitation ${recipient}`;
+    const pieces = invitationMail({
+      sender,
+      recipient,
+      language: answer.partnerLanguage,
+      link: answer.invitationLink,
+      untilMs: answer.untilMs,
+      reminder: false,
+      nowMs: Date.now(),
+      messageId: noticeId(mail, [key, recipient], ports),
+    });
+    return [{ key, kind: 'mail', sender, to: recipient, zone: 'outside', pieces }];
   });
-  return { key, kind: 'mail', sender, to: recipient, zone: 'outside', pieces };
 }
 
 /** Sent in the sender's name, the only one that the recipient knows. A bounce goes to the sender too. */

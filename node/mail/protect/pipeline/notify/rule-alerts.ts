@@ -49,7 +49,7 @@ export async function ruleAlerts(
       own: own?.alert,
       pause: quota.kind === 'pause' ? quota : null,
     });
-    const messageId = noticeId(mail, key, to, ports);
+    const messageId = noticeId(mail, [key, to], ports);
     const pieces = buildNotice({
       from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, ownerOf(to, facts.domainOwners))}`,
       to,

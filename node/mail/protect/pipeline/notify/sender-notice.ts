@@ -94,7 +94,7 @@ function noticeTo(
     subject,
     text,
     nowMs: Date.now(),
-    messageId: recall ?? noticeId(mail, key, sender, ports),
+    messageId: recall ?? noticeId(mail, [key, sender], ports),
     kind: 'auto-replied',
     original: mail.entity.header,
   });

@@ -6,7 +6,6 @@
  * ordinary message.
  */
 
-import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
@@ -15,6 +14,7 @@ import { challengeResponse, challengeToken } from '#domain/mail/acme-challenge.t
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import type { OpenedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -92,12 +92,8 @@ function onlyAddress(value: string | null): string | null {
   return list.ok && list.mailboxes.length === 1 ? addressKey(list.mailboxes[0]!.address.text) : null;
 }
 
-async function dkimProblemOf(
-  mail: OpenedMail,
-  from: string,
-  { settings }: PipelinePorts,
-): Promise<string | null> {
-  const fetch = fetchClient(settings.layout);
+async function dkimProblemOf(mail: OpenedMail, from: string, ports: PipelinePorts): Promise<string | null> {
+  const fetch = fetchClient(ports.settings.layout);
   try {
     return await dkimProblem(Buffer.concat([...mail.octets.chunks()]), mail.entity, from, fetch);
   } finally {
@@ -109,14 +105,13 @@ async function dkimProblemOf(
 function responseTo(mail: OpenedMail, user: string, response: string, ports: PipelinePorts): OutgoingNotice {
   const header = headerFor(mail, user);
   const to = onlyAddress(firstValue(header, 'reply-to')) ?? mail.from!;
-  const id = createHash('sha256').update(`${mail.header.spoolId}|${response}`).digest('hex').slice(0, 32);
   const pieces = challengeResponse({
     original: header,
     from: user,
     to,
     response,
     nowMs: mail.header.session.receivedAtMs,
-    messageId: `<${id}@${ports.settings.hostname}>`,
+    messageId: noticeId(mail, [response], ports),
   });
   return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', pieces };
 }

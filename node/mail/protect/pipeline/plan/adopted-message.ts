@@ -16,10 +16,8 @@ export function openRecipients(header: SpoolHeader, done: Done): { open: SpoolHe
   );
   const part = (isBounced: boolean): SpoolHeader => {
     const recipients = left.filter(({ address }) => done.bounced.has(address) === isBounced);
-    const skipped = skippedRules(
-      done.left,
-      recipients.map(({ address }) => address),
-    );
+    const addresses = recipients.map(({ address }) => address);
+    const skipped = skippedRules(done.left, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
     return {
       ...header,
@@ -41,12 +39,7 @@ export function keepQuarantined(
     const part = parts.find(({ recipients }) => recipients.includes(recipient));
     if (!part || (plan.end.kind === 'hold' && plan.end.byRule)) return plan;
     const end = { kind: 'hold', reason: part.reason, byRule: true } as const;
-    return {
-      recipient,
-      rule: part.rule,
-      copies: [],
-      end,
-      reasons: [reason('step.rule', { rule: part.rule ?? '' })],
-    };
+    const reasons = [reason('step.rule', { rule: part.rule ?? '' })];
+    return { recipient, rule: part.rule, copies: [], end, reasons };
   });
 }

@@ -53,13 +53,8 @@ export function waitForLookups(
   return plans.map((plan) => {
     const { recipient, rule, awaitsLookup } = plan;
     if (!awaitsLookup) return plan;
-    return {
-      recipient,
-      rule,
-      copies: [],
-      end: { kind: 'hold', reason: LOOKUP_PENDING },
-      reasons: [awaitsLookup],
-    };
+    const end = { kind: 'hold', reason: LOOKUP_PENDING } as const;
+    return { recipient, rule, copies: [], end, reasons: [awaitsLookup] };
   });
 }
 

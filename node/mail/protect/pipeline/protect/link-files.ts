@@ -24,12 +24,13 @@ interface Separated {
 /** Returns null if the copy is sent unchanged. */
 export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: PipelinePorts): Separated | null {
   const { copy, version } = group;
+  const { octets, entity } = version;
   const [reader = ''] = group.encryptTo;
   const answer = mail.mailboxes.get(reader)?.answer;
   if (!copy.linksFiles || answer?.kind !== 'ready') return null;
   // Key files stay attached, because the recipient's mail client imports them from the message.
   const ownKeys = new Set(Object.values(mail.keyFiles).flatMap((files) => files.map(({ name }) => name)));
-  const files = separateFiles(version.entity).filter((file) => !ownKeys.has(fileNameOf(file)));
+  const files = separateFiles(entity).filter((file) => !ownKeys.has(fileNameOf(file)));
   if (files.length === 0) return null;
   const index = mail.groups.length + group.index;
   const link = `${answer.url.replace(/\/+$/, '')}/letters/${itemOfMail(mail.header.spoolId, index)}`;
@@ -40,13 +41,7 @@ export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: Pipeline
     address: reader,
     sender: answer.isChosen ? null : answer.sharedBy,
   });
-  const pieces = replaceFilesWithLink(
-    version.octets,
-    version.entity,
-    new Set(files),
-    { text, link },
-    newBoundary,
-  );
+  const pieces = replaceFilesWithLink(octets, entity, new Set(files), { text, link }, newBoundary);
   const withLink = withContent(version, entityOfPieces(pieces, ports.settings.layout.scratch));
   return { rest: { ...group, version: withLink }, letter: { ...group, index } };
 }

@@ -32,12 +32,6 @@ import { sealForMailbox, webmailHeader } from './webmail.ts';
 /** The button may link to the online copy instead of the reply form. */
 type Ready = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
 
-interface CarrierResult {
-  readonly carrier: Version | Protected;
-  /** For the trace. */
-  readonly note: { readonly note?: Reason };
-}
-
 export function pdfProtector(
   mail: RewrittenMail,
   { pdfPolicy }: FactsResponse,
@@ -53,24 +47,22 @@ export function pdfProtector(
       throw new Error('no PDF password for the recipient');
     const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, access, sender, ports);
     const answer = read ? { ...access.answer, reply: read.button } : access.answer;
-    const { carrier, note: traceNote } = await buildCarrier(version, group, answer, access.password);
+    const { carrier, note } = await buildCarrier(version, group, answer, access.password);
     if (!('octets' in carrier)) return carrier;
-    const note = { ...traceNote, ...(read && { online: read.letter }) };
+    const extras = { ...(note && { note }), ...(read && { online: read.letter }) };
     const { sign } = group.copy.protection;
-    if (!sign) return { pieces: carrier.octets.chunks(), sevenBit: true, ...note };
-    const protection = { ...group.copy.protection, encrypt: null };
-    return {
-      ...(await signers[sign](carrier, { ...group, copy: { ...group.copy, protection } }, [])),
-      ...note,
-    };
+    if (!sign) return { pieces: carrier.octets.chunks(), sevenBit: true, ...extras };
+    const copy = { ...group.copy, protection: { ...group.copy.protection, encrypt: null } };
+    return { ...(await signers[sign](carrier, { ...group, copy }, [])), ...extras };
   }
 
+  /** `note` is for the trace. */
   async function buildCarrier(
     version: Version,
     group: CopyGroup,
     answer: Ready,
     password: string,
-  ): Promise<CarrierResult> {
+  ): Promise<{ carrier: Version | Protected; note: Reason | null }> {
     const language = answer.partnerLanguage;
     const result = await makePdfWithFallback(ports.makePdf, {
       ...unpackedForPdf(version),
@@ -86,7 +78,7 @@ export function pdfProtector(
     });
     if ('refused' in result) {
       const detail = `password ${result.refused}`;
-      return { carrier: { failure: 'recipient-key-missing', detail }, note: {} };
+      return { carrier: { failure: 'recipient-key-missing', detail }, note: null };
     }
     const { header } = version.entity;
     const carrier = carrierMail({
@@ -104,8 +96,7 @@ export function pdfProtector(
     const files = filesOfKinds(mail.keyFiles, group.copy.keys);
     const written = withAttached(entityOfPieces(carrier, ports.settings.layout.scratch), files);
     if (!written) throw new Error('cannot parse the generated carrier message');
-    const note =
-      result.notRendered === null ? {} : { note: `PDF by the built-in renderer: ${result.notRendered}` };
+    const note = result.notRendered === null ? null : `PDF by the built-in renderer: ${result.notRendered}`;
     return { carrier: { ...written, verdict: version.verdict, opened: false }, note };
   }
 

@@ -7,7 +7,6 @@
 
 import { withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import {
@@ -146,7 +145,9 @@ async function protectCopies(
     } else if (!isExtraDelegateCopy(mail, group)) {
       for (const address of group.plannedFor) {
         ended.add(address);
-        bounceOrQuarantine(mail, address, done, returned, held);
+        const recipient = recipientOf(mail, address);
+        if (responsibleSender(mail) !== null) returned.push({ recipient, failure: done.failure, text: '' });
+        else held.push({ recipient, reason: `${done.failure}: ${done.detail}`, waitsFor: [] });
       }
     }
   }
@@ -227,21 +228,6 @@ function waiting(
       ...(what === 'mailbox' && { isMailbox: true }),
     },
   };
-}
-
-function bounceOrQuarantine(
-  mail: PlannedMail,
-  address: string,
-  failed: { failure: FailureName; detail: string },
-  returned: ReturnedRecipient[],
-  held: HeldRecipient[],
-): void {
-  const recipient = recipientOf(mail, address);
-  if (responsibleSender(mail) === null) {
-    held.push({ recipient, reason: `${failed.failure}: ${failed.detail}`, waitsFor: [] });
-  } else {
-    returned.push({ recipient, failure: failed.failure, text: '' });
-  }
 }
 
 function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {

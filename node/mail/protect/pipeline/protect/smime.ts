@@ -49,17 +49,13 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     const keys = await requested;
     const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
+    const { keyId, certificate, chain, encryptionCertificate } = smime;
     return {
-      certificate: cachedCertificate(smime.certificate),
-      sign: (chosen, tbs) => ports.keys.sign({ keyId: smime.keyId, scheme: chosen, tbs }),
+      certificate: cachedCertificate(certificate),
+      sign: (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
       signingTimeMs: mail.header.session.receivedAtMs,
-      otherCertificates: [
-        ...smime.chain,
-        ...(smime.encryptionCertificate ? [smime.encryptionCertificate] : []),
-      ],
-      encryptionCertificate: smime.encryptionCertificate
-        ? cachedCertificate(smime.encryptionCertificate)
-        : null,
+      otherCertificates: [...chain, ...(encryptionCertificate ? [encryptionCertificate] : [])],
+      encryptionCertificate: encryptionCertificate ? cachedCertificate(encryptionCertificate) : null,
     };
   }
 
@@ -102,14 +98,9 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
           detail: `the profile ${exact} needs an RSA key of the sender`,
         };
       const request: SignRequest = { ...signer, scheme, ...(stamper && { stamp: stamper.stamp }) };
+      const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
       try {
-        content = await signedOnce(
-          version,
-          inner,
-          protection.signForm === 'opaque',
-          request,
-          `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`,
-        );
+        content = await signedOnce(version, inner, protection.signForm === 'opaque', request, variant);
       } catch (error) {
         if (!(error instanceof NoTimeStamp)) throw error;
         return { failure: 'time-stamp-missing', detail: error.message };

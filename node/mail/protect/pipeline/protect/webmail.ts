@@ -70,7 +70,7 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
       to: reader,
       ...newMessageNotice(partnerLanguage, facts),
       nowMs: Date.now(),
-      messageId: noticeId(mail, key, reader, ports),
+      messageId: noticeId(mail, [key, reader], ports),
       kind: 'auto-generated',
     });
     return { key, kind: 'mail', sender: writer, to: reader, zone: 'outside', pieces };

@@ -56,16 +56,12 @@ export async function requestMailboxes(
   const access = new Map<string, MailboxAccess>();
   const sender = responsibleSender(mail);
   if (sender === null) return access;
+  const { spoolId } = mail.header;
   const wantsReset = asksWebmailReset(mail, webmailReset);
   for (const { recipient, copies } of mail.plans) {
     if (!copies.some((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles)) continue;
     const reset = wantsReset && isOnlyAddressee(mail, recipient);
-    const response = await ports.callMain('mailbox', {
-      spoolId: mail.header.spoolId,
-      sender,
-      recipient,
-      reset,
-    });
+    const response = await ports.callMain('mailbox', { spoolId, sender, recipient, reset });
     const goesToSender =
       response.kind === 'ready' && response.isNew && !response.isChosen && response.delivery === 'sender';
     const password = goesToSender

@@ -137,7 +137,7 @@ export async function rewriteGroups(
     const place = group.copy.verify?.inBody;
     const bodyStatus = place && {
       place,
-      language: settings.language,
+      language,
       own: known.get(reader)?.notices?.body,
       isFromOutside: mail.facts.zone === 'outside' || isResent(mail, group),
       scratch: ports.settings.layout.scratch,
@@ -174,18 +174,11 @@ interface RewriteSettings {
 export async function rewriteVersion(
   group: CopyGroup,
   mail: PlannedMail,
-  {
-    commands,
-    autocrypt,
-    detachKeys,
-    toOurs = false,
-    isForOwnProgram,
-    unpackWinmail,
-    language,
-    files,
-  }: RewriteSettings,
+  settings: RewriteSettings,
   ports: RewritePorts,
 ): Promise<Version> {
+  const { commands, autocrypt, detachKeys, isForOwnProgram, unpackWinmail, language, files } = settings;
+  const { toOurs = false } = settings;
   const { copy } = group;
   const outside = mail.facts.zone === 'outside';
   const isRetry = isResent(mail, group);

@@ -181,7 +181,7 @@ describe('an open invitation', () => {
     mkdirSync(gateway.layout.queueReady, { recursive: true });
     for (const day of [1, 3.1, 4, 10.1, 11]) {
       nowMs = AT + day * DAY;
-      await Promise.all([mine.send(), other.send()]);
+      await Promise.all([mine(), other()]);
     }
     const reminders = await queued();
     assert.equal(reminders.length, 2);
@@ -193,7 +193,7 @@ describe('an open invitation', () => {
   });
   it('expires on time', async () => {
     nowMs = AT + 14.1 * DAY;
-    await pdfMailings(ports).send();
+    await pdfMailings(ports)();
     assert.equal(models.pdf.invitation(alice, bob).status, 'expired');
     await setPolicy({});
   });

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
 import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/poller.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
@@ -128,7 +127,7 @@ export async function testCourier(
   mkdirSync(layout.webmailPosts, { recursive: true });
   const back: string[] = [];
   const courier = await startWebmailPoller({
-    ...{ layout, gateway, log, dial: dialHost, watch: watchedFolder, now: Date.now },
+    ...{ layout, gateway, log, dial: dialHost, now: Date.now },
     onBack: (name) => back.push(name),
   });
   let servers: readonly WebmailRoute[] = [];

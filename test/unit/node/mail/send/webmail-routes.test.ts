@@ -67,7 +67,7 @@ describe('a message that follows one for a mailbox', () => {
     const ports = {
       follow: async (mails: readonly FollowingMail[]) =>
         void queued.push(...mails.map(({ header }) => header)),
-      ...{ news: { notify() {} }, now: () => END_MS, log: processLog('test') },
+      ...{ progress: { notify() {} }, now: () => END_MS, log: processLog('test') },
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
     const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
