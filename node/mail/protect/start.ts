@@ -121,7 +121,7 @@ export const start: StartProcess = async (context) => {
       ...deps,
       position: () => models.position + pipeline.splits(),
       possible: availableMethods(models, handleRequest),
-      hasNews: (address, methods) => search.hasNewKeys(address, methods),
+      hasNewKeys: (address, methods) => search.hasNewKeys(address, methods),
       async areKnown(addresses) {
         await directory.ask(addresses);
         return addresses.every((address) => !directory.about(address).unknown);
@@ -130,7 +130,7 @@ export const start: StartProcess = async (context) => {
     }),
     pendingPasswordsJob({
       ...deps,
-      handMailboxOver: (account, sender) => handOverPassword(deps, account, sender),
+      sendMailboxPassword: (account, sender) => handOverPassword(deps, account, sender),
     }),
     accountChangesJob({ ...deps, leads: () => cluster.leads('webmail-accounts') }),
     expiryNoticesJob(deps),

@@ -107,7 +107,7 @@ export interface MessageSession {
 interface OpenMessage {
   readonly transaction: Transaction;
   /** Null if the message was accepted earlier. */
-  readonly intake: IncomingMessage | null;
+  readonly incoming: IncomingMessage | null;
   readonly sink: MessageSink;
 }
 
@@ -142,7 +142,7 @@ export class MessageTransfer {
   cut(): void {
     const open = this.#take();
     if (open === null) return;
-    const { transaction, intake: incoming, sink } = open;
+    const { transaction, incoming, sink } = open;
     const isWhole = !(sink instanceof WholeLines) || sink.isWhole;
     if (transaction.checkpoint !== null && incoming !== null && isWhole) {
       this.#context.checkpoints.keep(transaction.checkpoint, transaction.peer, transaction, incoming);
@@ -164,7 +164,7 @@ export class MessageTransfer {
     const { transaction, offset, rest } = interrupted;
     if (rest instanceof IncomingMessage) this.#begin(transaction, rest);
     else if (rest instanceof Promise) {
-      this.#open = { transaction, intake: null, sink: new AcceptedAgain(rest) };
+      this.#open = { transaction, incoming: null, sink: new AcceptedAgain(rest) };
     }
     return { transaction, offset };
   }
@@ -172,7 +172,7 @@ export class MessageTransfer {
   #begin(transaction: Transaction, incoming: IncomingMessage): OpenMessage {
     const { checkpoint } = transaction;
     const isResumable = checkpoint !== null && !transaction.isBinary;
-    const open = { transaction, intake: incoming, sink: isResumable ? new WholeLines(incoming) : incoming };
+    const open = { transaction, incoming, sink: isResumable ? new WholeLines(incoming) : incoming };
     this.#open = open;
     if (checkpoint !== null) {
       this.#context.checkpoints.opened(checkpoint, () => {
@@ -234,7 +234,7 @@ export class MessageTransfer {
     }
   }
 
-  async #finish({ transaction, intake: incoming, sink }: OpenMessage): Promise<void> {
+  async #finish({ transaction, incoming, sink }: OpenMessage): Promise<void> {
     this.#session.setWaiting(true);
     const answer = sink.finish();
     if (transaction.checkpoint !== null && incoming !== null) {

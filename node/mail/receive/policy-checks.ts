@@ -142,7 +142,7 @@ function hasRoute({ settings }: ReceiveContext, address: string): boolean {
   const { routes } = settings.send;
   const routeOf = tables.get(routes) ?? createRouter(routes.filter(({ domain }) => domain !== '*'));
   tables.set(routes, routeOf);
-  return routeOf(address, false).way.kind === 'host';
+  return routeOf(address, false).target.kind === 'host';
 }
 
 /** The MAIL and RCPT parameters of each extension. */

@@ -54,7 +54,7 @@ export function recipientVerifier(
     route ??= createRouter(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
     // Without a route, our own domain's MX would be used, and that is this gateway.
-    if (spec.way.kind === 'mx' && !spec.way.isNamed) return 'unsure';
+    if (spec.target.kind === 'mx' && !spec.target.isNamed) return 'unsure';
     const server = serverOf(spec.key);
     if (performance.now() < server.backoffUntilMs) return 'unsure';
     const queuedAtMs = performance.now();
@@ -120,11 +120,11 @@ export function recipientVerifier(
 /** The host that `send` delivers to. This process lacks the gateway's certificate, so the host treats it as any other client. */
 function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationSpec | null {
   const domain = address.slice(address.lastIndexOf('@') + 1);
-  const target = clouds.find(({ mailboxHost, domains }) => mailboxHost && domains.has(domain))?.mailboxHost;
-  if (!target) return null;
-  const { host, port } = target;
-  const way = { kind: 'host', host } as const;
-  return { key: `cloud/${host}:${port}`, way, port, tls: 'verified', user: null, passwordFile: null };
+  const mailboxHost = clouds.find((cloud) => cloud.mailboxHost && cloud.domains.has(domain))?.mailboxHost;
+  if (!mailboxHost) return null;
+  const { host, port } = mailboxHost;
+  const target = { kind: 'host', host } as const;
+  return { key: `cloud/${host}:${port}`, target, port, tls: 'verified', user: null, passwordFile: null };
 }
 
 /**

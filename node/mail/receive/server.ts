@@ -142,7 +142,7 @@ export class ReceiveServer extends SMTPServer {
     let counted = peer;
     this.#peers.add(peer, 1);
     const admission: Admission = {
-      visit: connection,
+      connection,
       isNamedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
       countAs: (other) => {
         this.#peers.add(counted, -1);

@@ -49,7 +49,7 @@ type Proof = { readonly device: RegisteredDevice; readonly by: NonNullable<Sessi
 
 /** The listener's view of a connection. */
 export interface Admission {
-  readonly visit: ClientConnection;
+  readonly connection: ClientConnection;
   /** Whether the listener has a list of peers that includes this address. */
   isNamedPeer(address: string): boolean;
   /** Counts the connection against this client from now on. Returns false if it has too many. */
@@ -103,7 +103,7 @@ export class ReceiveSession extends SMTPConnection {
     this.#context = context;
     this.#listener = listener;
     this.#admission = admission;
-    this.#connection = admission.visit;
+    this.#connection = admission.connection;
     const { sessionLog = 'none' } = context.policy.current().limits;
     this.#log = sessionLog === 'none' ? null : new SessionLog(context.log, this.id, sessionLog);
     this.#message = new MessageTransfer(context, {

@@ -37,7 +37,7 @@ export function explainRoute({ send }: Pick<Settings, 'send'>, address: string):
     row: first,
     pattern: first === null ? domainOf(address) : (send.routes[first - 1]?.domain ?? ''),
     passedOver,
-    hops: [hop(spec.way, spec.port), ...(spec.others ?? []).map((item) => hop(item.way, item.port))],
+    hops: [hop(spec.target, spec.port), ...(spec.others ?? []).map((item) => hop(item.target, item.port))],
     takeTurns: spec.spread ?? false,
     tls: spec.tls,
     user: spec.user,

@@ -30,10 +30,10 @@ export interface HopLimits {
 /** A next hop as the scheduler sees it. Messages with the same `key` share connections and limits. */
 export interface DestinationSpec {
   readonly key: string;
-  readonly way: HopTarget;
+  readonly target: HopTarget;
   readonly port: number;
   /** Fallback hosts, tried in order if `way` is unreachable or defers. With `spread`, all are used round-robin. */
-  readonly others?: readonly { readonly way: HopTarget; readonly port: number }[];
+  readonly others?: readonly { readonly target: HopTarget; readonly port: number }[];
   readonly spread?: boolean;
   readonly tls: TlsLevel;
   readonly user: string | null;
@@ -126,7 +126,7 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
   // The traffic stays on this machine, so TLS need not be enforced.
   return {
     key: `own/${host}:${listener.port}`,
-    way: target,
+    target,
     port: listener.port,
     isOwn: true,
     tls: 'opportunistic',
@@ -150,7 +150,7 @@ export function createRouter(rows: readonly RouteRow[], listener: DestinationSpe
 
 function mxOf(domain: string, tls: TlsLevel): DestinationSpec {
   const target = { kind: 'mx', domain } as const;
-  return { key: `mx/${domain}/${tls}`, way: target, port: SMTP_PORT, tls, user: null, passwordFile: null };
+  return { key: `mx/${domain}/${tls}`, target, port: SMTP_PORT, tls, user: null, passwordFile: null };
 }
 
 function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
@@ -158,7 +158,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const target = targetOf(host, domain);
   const others = otherHosts.flatMap((text) => {
     const parsed = parseNextHop(text);
-    return parsed === null ? [] : [{ way: targetOf(parsed.host, domain), port: parsed.port ?? port }];
+    return parsed === null ? [] : [{ target: targetOf(parsed.host, domain), port: parsed.port ?? port }];
   });
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;
   const first =
@@ -173,7 +173,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   ];
   return {
     key: [`${first}/${tls}`, ...options].join('/'),
-    way: target,
+    target,
     port,
     ...(others.length > 0 ? { others, spread } : {}),
     tls,

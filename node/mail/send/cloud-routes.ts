@@ -112,7 +112,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const key = `cloud/${route.name}/${direction}/${host}:${route.port}/${identity.slice(0, 12)}`;
     return {
       key,
-      way: { kind: 'host', host },
+      target: { kind: 'host', host },
       port: route.port,
       tls: 'verified',
       user: user?.name ?? null,

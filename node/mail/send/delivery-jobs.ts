@@ -147,7 +147,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   async function transmit(
     attempt: Attempt,
     { open, deferred }: Progress,
-    { link: connection, isFresh, onResults, triesNext }: Slot,
+    { connection, isFresh, onResults, triesNext }: Slot,
     mail: QueuedMessage,
   ): Promise<JobResult | 'unreadable'> {
     const indices = [...open];

@@ -30,7 +30,7 @@ export interface DueMessages {
 interface Parked {
   readonly ids: Set<string>;
   /** When one of them must be opened regardless. */
-  lookAtMs: number;
+  deadlineMs: number;
 }
 
 const bucketOf = (atMs: number): number => Math.floor(atMs / BUCKET_MS);
@@ -88,16 +88,16 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
   /** Whether the destination is suspended or at capacity, in which case the message need not be opened. */
   function isPostponed(queueId: string, mail: DeferredMessage, from: Set<string>, nowMs: number): boolean {
     const destination = mail.unreachable === null ? null : destinations.known(mail.unreachable);
-    if (destination === null || nowMs >= mail.lookAtMs) return false;
+    if (destination === null || nowMs >= mail.deadlineMs) return false;
     if (destination.suspendedUntilMs > 0) {
-      mail.nextAtMs = Math.min(destination.suspendedUntilMs, mail.lookAtMs);
+      mail.nextAtMs = Math.min(destination.suspendedUntilMs, mail.deadlineMs);
       ifDue(queueId, from, nowMs);
       return true;
     }
     if (!destination.isFull) return false;
-    const group = parked.get(destination.spec.key) ?? { ids: new Set(), lookAtMs: mail.lookAtMs };
+    const group = parked.get(destination.spec.key) ?? { ids: new Set(), deadlineMs: mail.deadlineMs };
     parked.set(destination.spec.key, group);
-    group.lookAtMs = Math.min(group.lookAtMs, mail.lookAtMs);
+    group.deadlineMs = Math.min(group.deadlineMs, mail.deadlineMs);
     if (from !== group.ids) from.delete(queueId);
     group.ids.add(queueId);
     return true;
@@ -123,8 +123,8 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
     },
     *due(nowMs) {
       advanceTo(nowMs);
-      for (const [key, { ids, lookAtMs }] of parked) {
-        if (ids.size > 0 && nowMs < lookAtMs) continue;
+      for (const [key, { ids, deadlineMs }] of parked) {
+        if (ids.size > 0 && nowMs < deadlineMs) continue;
         for (const queueId of ids) ready.add(queueId);
         parked.delete(key);
       }

@@ -105,7 +105,7 @@ export async function startSending(
     delayNoticeAfterMs: send.delayNoticeAfterMs,
     lifetimeMs: send.lifetimeMs,
   });
-  const linkSettings = {
+  const connectionSettings = {
     hostname,
     connectTimeoutMs: send.connectTimeoutMs,
     idleTimeoutMs: send.idleTimeoutMs,
@@ -125,7 +125,15 @@ export async function startSending(
     routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(settings.receive)))),
     openBox,
     pathOf,
-    destination: { dial, linkSettings, connectionsMax, providerOf, noteSession, now, log },
+    destination: {
+      dial,
+      connectionSettings,
+      connectionsMax,
+      providerOf,
+      noteSession,
+      now,
+      log,
+    },
     retry: send,
     lifetimeMs: send.lifetimeMs,
     longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
@@ -140,7 +148,7 @@ export async function startSending(
   const tryWebmail = (server?: string): void =>
     running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const poller = await startWebmailPoller({
-    ...{ layout, now, log, dial: dialHost, onBack: tryWebmail },
+    ...{ layout, now, log, dial: dialHost, onReachable: tryWebmail },
     gateway: settings.node,
   });
   webmail.follow((file) => {

@@ -75,7 +75,7 @@ export const waitsForWebmail = (unreachable: string | null, server = ''): boolea
 function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
   return {
     key: `${KEY}${name}/${fingerprint.slice(0, 12)}`,
-    way: { kind: 'host', host },
+    target: { kind: 'host', host },
     port,
     tls: 'verified',
     user: null,
@@ -86,7 +86,7 @@ function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): Dest
 
 const unknownServer = (server: string): DestinationSpec => ({
   key: `${KEY}${server}`,
-  way: { kind: 'host', host: server },
+  target: { kind: 'host', host: server },
   port: 0,
   notKnown: `the webmail server ${server} is not known here`,
   tls: 'verified',

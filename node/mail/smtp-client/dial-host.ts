@@ -24,7 +24,7 @@ export interface Dialled {
   /** Our source address. */
   readonly from?: string | undefined;
   /** The recipient domain's TLS requirement for this connection. */
-  readonly demand: TlsRequirement;
+  readonly requirement: TlsRequirement;
   /** The destination has other servers too. */
   readonly hasOthers?: boolean;
 }
@@ -34,10 +34,10 @@ export const serverOf = ({ address, port }: Pick<Dialled, 'address' | 'port'>): 
   `[${address}]:${port}`;
 
 export class DialError extends Error {
-  readonly answer: DeliveryResult;
+  readonly result: DeliveryResult;
   constructor(result: DeliveryResult) {
     super(result.text);
-    this.answer = result;
+    this.result = result;
   }
 }
 
@@ -88,7 +88,7 @@ export async function dialHost(
         hostname: host,
         address,
         port,
-        demand: NO_REQUIREMENT,
+        requirement: NO_REQUIREMENT,
         hasOthers: addresses.length > 1,
       };
     } catch (error) {

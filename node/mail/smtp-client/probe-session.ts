@@ -56,7 +56,7 @@ async function dialFirst(
   timeoutMs: number,
 ): Promise<Dialled> {
   const hops = await Promise.all(
-    [spec, ...(spec.others ?? [])].map(async ({ way: target, port }) => {
+    [spec, ...(spec.others ?? [])].map(async ({ target, port }) => {
       const hosts =
         target.kind === 'host' ? [target.host] : target.isNamed ? await mxHosts(target.domain, ownName) : [];
       return hosts.map((host) => ({ host, port }));

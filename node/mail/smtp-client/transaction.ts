@@ -17,7 +17,7 @@ const BLOCK_BYTES = 64 * 1024;
 
 export interface Delivered {
   /** One per recipient of the transmission, in order. */
-  readonly answers: readonly DeliveryResult[];
+  readonly results: readonly DeliveryResult[];
   /**
    * `lost`: the session ended. `lost-unused`: it ended before the server asked for the content, which on a cached
    * connection says nothing about the message. `unreadable`: the content could not be read completely and was not
@@ -46,15 +46,15 @@ export async function transact(
     const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : dotStuffing();
     const result = rejection ?? resultOfData(await sendContent(session, content, encoder, limits));
     if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
-    return { answers: all(result), end: socket.destroyed ? 'lost' : 'replied' };
+    return { results: all(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
     socket.destroy();
-    if (error instanceof Unreadable) return { answers: all(lost(error.message)), end: 'unreadable' };
+    if (error instanceof Unreadable) return { results: all(lost(error.message)), end: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
     const result = error.reply === null ? lost(error.message) : resultOfReply(error.reply, false);
-    if (!isDataAccepted) return { answers: all(result), end: 'lost-unused' };
-    return { answers: all({ ...result, stage: 'data' }), end: 'lost' };
+    if (!isDataAccepted) return { results: all(result), end: 'lost-unused' };
+    return { results: all({ ...result, stage: 'data' }), end: 'lost' };
   } finally {
     if ('destroy' in content) content.destroy(); // Releases the underlying file in all cases.
   }

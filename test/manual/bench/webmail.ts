@@ -89,13 +89,17 @@ async function deliver(way: WebmailRoute, mails: number, name: string): Promise<
         hostname: way.host,
         address: way.host,
         port: way.port,
-        demand: NO_REQUIREMENT,
+        requirement: NO_REQUIREMENT,
       };
       const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: READY_MS });
       while (next < mails) {
         const mail = mailFor(next % MAILBOXES, `m.${name}.${next}`, sealed);
         next += 1;
-        const { answers } = await link.deliver({ addresses: ['a@b.example'] } as never, mail, mail.length);
+        const { results: answers } = await link.deliver(
+          { addresses: ['a@b.example'] } as never,
+          mail,
+          mail.length,
+        );
         if (answers[0]?.outcome !== 'accepted') throw new Error(answers[0]?.text);
       }
       link.quit();

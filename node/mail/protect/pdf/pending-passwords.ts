@@ -27,7 +27,7 @@ const MESSENGER_MAX_MS = 3_600_000;
 
 export interface PdfWaitPorts extends MailingPorts {
   /** Sends a mailbox password to the messenger. Returns false if it was not accepted. */
-  readonly handMailboxOver: (account: WebmailAccount, sender: string) => Promise<boolean>;
+  readonly sendMailboxPassword: (account: WebmailAccount, sender: string) => Promise<boolean>;
   readonly ledger: MailingPorts['ledger'] & Pick<LedgerPort, 'status'>;
 }
 
@@ -104,7 +104,7 @@ async function isMailboxReady(
       return isLogWritable();
     case 'messenger': {
       if (account.status !== 'open' || account.handedOver || pdf.policy.delivery !== 'messenger') return true;
-      return isMessengerDue(`mailbox ${recipient}`) && ports.handMailboxOver(account, sender);
+      return isMessengerDue(`mailbox ${recipient}`) && ports.sendMailboxPassword(account, sender);
     }
   }
 }

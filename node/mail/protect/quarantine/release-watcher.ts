@@ -46,7 +46,7 @@ export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 
     held: Pick<HeldMail, 'sender' | 'heldAtMs'>,
   ) => Promise<readonly Method[]>;
   /** Whether a key server that is due to be queried again has a result for this recipient. */
-  readonly hasNews: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
+  readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
   /** Whether the directories have responded for all these addresses. */
   readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
   /** Records in the held message which rule to skip, or that it is to be bounced. */
@@ -93,7 +93,7 @@ async function isReady({ layout, applyRequest, log }: ReleasePorts, holdId: stri
 
 /** Returns null if the message must keep waiting. */
 async function releaseReason(
-  { possible, hasNews, areKnown }: ReleasePorts,
+  { possible, hasNewKeys, areKnown }: ReleasePorts,
   held: HeldMail,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = held;
@@ -107,7 +107,7 @@ async function releaseReason(
     const methods = await possible(address, held.reason.startsWith(CLIENT_KEY_MISSING), held);
     if (waitsFor.some((method) => methods.includes(method))) return 'the recipient key is available';
     const keys = waitsFor.filter(isSignMethod);
-    if (keys.length > 0 && (await hasNews(address, keys))) return 'a key server has a new result';
+    if (keys.length > 0 && (await hasNewKeys(address, keys))) return 'a key server has a new result';
   }
   return null;
 }

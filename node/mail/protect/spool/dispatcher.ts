@@ -54,7 +54,7 @@ export interface Dispatcher {
   idle(): Promise<void>;
   /** Stops accepting messages and ends all pauses. Messages in progress may still be settled. */
   stop(): void;
-  readonly underWay: number;
+  readonly inProgress: number;
 }
 
 /** `marks` is the folder for attempt counters. `suspects` were in progress at the last unclean exit. */
@@ -205,7 +205,7 @@ export function dispatcher<R>(
       ports.pool.drain();
       for (const end of [...waits.values()]) end();
     },
-    get underWay() {
+    get inProgress() {
       return inFlight.size;
     },
   };

@@ -42,7 +42,7 @@ export async function transmitMail(
     }
     const batch = remaining.slice(0, RECIPIENTS_PER_TRANSACTION);
     const batchRecipients = batch.map((position) => recipients[position] as EnvelopeRecipient);
-    const { answers: results, end } = await transmitBatch(connection, mail, batchRecipients);
+    const { results, end } = await transmitBatch(connection, mail, batchRecipients);
     if (end === 'unreadable') return end;
     if (end === 'lost-unused' && mayReconnect) return 'again';
     mayReconnect = results.some(({ outcome }) => outcome === 'accepted');
@@ -83,15 +83,15 @@ async function transmitBatch(
     let next = 0;
     return rejections.map((rejection) => rejection ?? (results[next++] as DeliveryResult));
   };
-  if (sendable.length === 0) return { answers: forBatch([]), end: 'replied' };
+  if (sendable.length === 0) return { results: forBatch([]), end: 'replied' };
   const transmission = unlessDamaged(() =>
     transmissionFor(mail.header.envelope, sendable, mail.facts, connection.offer),
   );
-  if (transmission === null) return { answers: [], end: 'unreadable' };
-  if ('outcome' in transmission) return { answers: forBatch(toAll(sendable, transmission)), end: 'replied' };
+  if (transmission === null) return { results: [], end: 'unreadable' };
+  if ('outcome' in transmission) return { results: forBatch(toAll(sendable, transmission)), end: 'replied' };
   const sizeBytes = mail.sizeIn(transmission);
   const delivered = await connection.deliver(transmission, mail.content(transmission), sizeBytes);
-  return { answers: forBatch(delivered.answers), end: delivered.end };
+  return { results: forBatch(delivered.results), end: delivered.end };
 }
 
 /** Returns null if the queue file turns out to be damaged. */

@@ -94,18 +94,18 @@ export async function openConnection(
       hostname: dialled.hostname,
       port: dialled.port,
       ownName: settings.hostname,
-      isFromDns: spec.way.kind === 'mx',
+      isFromDns: spec.target.kind === 'mx',
       tls: TLS_WANTED[level],
       limits,
       ...(spec.tenant
         ? { tlsOptions: spec.tenant.tlsOptions }
-        : certificateRules(dialled.demand, level, settings)),
+        : certificateRules(dialled.requirement, level, settings)),
     });
     if (spec.requiresTls && session.offered('REQUIRETLS') === null)
       throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
     const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
-    return connectionOver(session, dialled, proofOf(dialled.demand, level), limits, isFallback);
+    return connectionOver(session, dialled, proofOf(dialled.requirement, level), limits, isFallback);
   } catch (error) {
     dialled.socket.destroy();
     const fault = error instanceof SessionError ? error : null;
@@ -214,7 +214,7 @@ function connectionOver(
       replies.wake = null;
       const delivered = await transact(session, transmission, content, sizeBytes, limits);
       listen();
-      return isFallback ? { ...delivered, answers: delivered.answers.map(untilTlsWorks) } : delivered;
+      return isFallback ? { ...delivered, results: delivered.results.map(untilTlsWorks) } : delivered;
     },
     onEnd: (listener) => void socket.once('close', listener),
     quit() {

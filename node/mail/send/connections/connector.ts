@@ -34,7 +34,7 @@ export type NoteSession = (
 
 export interface ConnectorPorts {
   readonly dial: Dial;
-  readonly linkSettings: ConnectionSettings;
+  readonly connectionSettings: ConnectionSettings;
   /** How long to suspend a destination after `failures` consecutive failures. */
   readonly waitAfter: (failures: number) => number;
   /** Records the result of a connection that was to use TLS. */
@@ -44,7 +44,7 @@ export interface ConnectorPorts {
 }
 
 export interface ConnectedServer {
-  readonly link: Connection;
+  readonly connection: Connection;
   /** In the format of `serverOf`. */
   readonly server: string;
   /** The destination has more than one server. */
@@ -59,7 +59,7 @@ export interface Connector {
 }
 
 export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
-  const { now, linkSettings } = ports;
+  const { now, connectionSettings } = ports;
   /** Consecutive failed handshakes, by server. */
   const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
 
@@ -78,8 +78,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
 
   async function open(dialled: Dialled, level: TlsLevel): Promise<Connection | ConnectionError> {
     const opening = spec.webmail
-      ? openWebmailConnection(dialled, spec.webmail, linkSettings)
-      : openConnection(dialled, level, spec, linkSettings);
+      ? openWebmailConnection(dialled, spec.webmail, connectionSettings)
+      : openConnection(dialled, level, spec, connectionSettings);
     const outcome = await opening.catch((error: unknown) => {
       if (error instanceof ConnectionError) return error;
       throw error;
@@ -100,7 +100,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     const failed: Failed[] = [];
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
-        connectTimeoutMs: linkSettings.connectTimeoutMs,
+        connectTimeoutMs: connectionSettings.connectTimeoutMs,
         avoid: [...avoid, ...failed.map(({ server }) => server)],
       };
       const dialled = await ports.dial(spec, options).catch((error: unknown) => {
@@ -109,15 +109,15 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       });
       if (dialled === null) break;
       const server = serverOf(dialled);
-      const level = levelFor(dialled.demand, spec.tls);
+      const level = levelFor(dialled.requirement, spec.tls);
       const isOptional = level === 'opportunistic';
       const connection = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
       if (!(connection instanceof ConnectionError))
-        return { link: connection, server, hasOthers: dialled.hasOthers === true };
+        return { connection, server, hasOthers: dialled.hasOthers === true };
       if (connection.code === ANCHOR_LEARNED) continue;
       const error = spec.requiresTls
         ? requireTlsFailure(connection)
-        : requiredByDomain(connection, dialled.demand);
+        : requiredByDomain(connection, dialled.requirement);
       // A password is never sent in plain text.
       const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
       failed.push({ server, error, mayFallBack });
@@ -125,7 +125,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
     const decisive =
       failed.find(({ mayFallBack }) => mayFallBack) ??
-      failed.findLast(({ error }) => error.answer.outcome === 'later') ??
+      failed.findLast(({ error }) => error.result.outcome === 'later') ??
       (failed.at(-1) as Failed);
     return { error: decisive.error, failed };
   }
@@ -134,7 +134,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     async connect(avoid, failedBefore) {
       if (spec.notKnown) throw new DialError(localResult('later', '4.3.5', spec.notKnown));
       const first = await search(avoid, []);
-      if ('link' in first) return first;
+      if ('connection' in first) return first;
       const plain = first.failed
         .filter(({ server, mayFallBack }) => mayFallBack && (noteFailedHandshake(server) || failedBefore()))
         .map(({ server }) => server);
@@ -145,7 +145,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       );
       const others = first.failed.map(({ server }) => server).filter((server) => !plain.includes(server));
       const second = await search([...avoid, ...others], plain);
-      if ('link' in second) return second;
+      if ('connection' in second) return second;
       throw second.error;
     },
     get isAtRest() {
@@ -165,13 +165,13 @@ interface Failed {
 /** Adds the domain's policy to the text of a TLS failure that it caused. */
 function requiredByDomain(error: ConnectionError, { kind }: TlsRequirement): DialError {
   if (kind === 'none' || !(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
-  return new DialError({ ...error.answer, text: `${error.answer.text} (${REQUIRED_BY[kind]})` });
+  return new DialError({ ...error.result, text: `${error.result.text} (${REQUIRED_BY[kind]})` });
 }
 
 /** Once all servers have failed, the message bounces, because REQUIRETLS would apply to later attempts too. */
 function requireTlsFailure(error: ConnectionError): DialError {
   if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
-  const text = `the sender requested REQUIRETLS, which the next hop cannot provide: ${error.answer.text}`;
+  const text = `the sender requested REQUIRETLS, which the next hop cannot provide: ${error.result.text}`;
   return new DialError(localResult('refused', '5.7.30', text));
 }
 
@@ -180,15 +180,15 @@ function requireTlsFailure(error: ConnectionError): DialError {
  * excluded.
  */
 export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteSession {
-  return ({ way: route, ignoresDemands }, { demand: requirement, hostname, address, from = '' }, outcome) => {
-    if (route.kind !== 'mx' || ignoresDemands) return;
+  return ({ target, ignoresDemands }, { requirement, hostname, address, from = '' }, outcome) => {
+    if (target.kind !== 'mx' || ignoresDemands) return;
     const fault =
       outcome instanceof ConnectionError
         ? failureOfError(outcome)
         : failureOfConnection(outcome, requirement, hostname);
     const host = hostname.toLowerCase();
     if (fault !== 'network')
-      statistics.note({ domain: route.domain, demand: requirement, host, address, from, fault });
+      statistics.note({ domain: target.domain, requirement, host, address, from, fault });
   };
 }
 

@@ -42,7 +42,7 @@ export interface MxResolver {
   /** Null if no validating resolver is configured, which disables DANE. */
   readonly dns: SecureDns | null;
   /** Called if no MX host meets the domain's policy. `fault` is a code from node/mail/smtp-client/tls/tls-failure.ts. */
-  readonly onNoneFit?: (domain: string, requirement: TlsRequirement, fault: string) => void;
+  readonly onNoHostAllowed?: (domain: string, requirement: TlsRequirement, fault: string) => void;
 }
 
 /** Three tries with doubling timeouts, so that unresponsive DNS costs 30 seconds rather than minutes. */
@@ -55,17 +55,17 @@ export const systemRecords: ResolveRecords = async (domain, type) =>
 export function createDial(mx: MxResolver, source: Source = {}): Dial {
   return (spec, given) => {
     const options = spec.isOwn || spec.webmail ? given : { ...given, source };
-    return spec.way.kind === 'host'
-      ? dialHost(spec.way.host, spec.port, options)
-      : dialMx(spec.way.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
-          throw spec.way.kind === 'mx' && spec.way.isNamed ? asTemporary(error) : error;
+    return spec.target.kind === 'host'
+      ? dialHost(spec.target.host, spec.port, options)
+      : dialMx(spec.target.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
+          throw spec.target.kind === 'mx' && spec.target.isNamed ? asTemporary(error) : error;
         });
   };
 }
 
-function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
+function resolverFor({ target, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
   // A domain named in the mailer table may have internal MX hosts.
-  const isNamed = route.kind === 'mx' && route.isNamed === true;
+  const isNamed = target.kind === 'mx' && target.isNamed === true;
   return {
     ...mx,
     ...(ignoresDemands ? { policies: null, dns: null } : {}),
@@ -75,8 +75,8 @@ function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxReso
 
 /** A domain named in the mailer table is expected to exist, so its failures are temporary. */
 function asTemporary(error: unknown): unknown {
-  if (!(error instanceof DialError) || error.answer.outcome === 'later') return error;
-  const { status, text } = error.answer;
+  if (!(error instanceof DialError) || error.result.outcome === 'later') return error;
+  const { status, text } = error.result;
   return new DialError(localResult('later', status.replace(/^5/, '4'), text));
 }
 
@@ -121,12 +121,12 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
       address: host,
       port: found.port,
       from: socket.localAddress,
-      demand: requirement,
+      requirement,
       hasOthers: records.addresses > 1,
     };
   } catch (error) {
     const { code } = error as MxError;
-    if (code === NO_TLSA || code === NOT_IN_POLICY) mx.onNoneFit?.(domain, records.byPolicy, code);
+    if (code === NO_TLSA || code === NOT_IN_POLICY) mx.onNoHostAllowed?.(domain, records.byPolicy, code);
     if (code === 'ENOTFOUND' && records.hasExcluded)
       throw new DialError(
         localResult('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
@@ -156,12 +156,12 @@ function resultOfMxError(domain: string, error: MxError, isIncomplete: boolean):
 }
 
 interface Hop {
-  readonly way: HopTarget;
+  readonly target: HopTarget;
   readonly port: number;
 }
 
-const nameOf = ({ way: route, port }: Hop): string =>
-  `${route.kind === 'host' ? route.host : `mx:${route.domain}`}:${port}`;
+const nameOf = ({ target, port }: Hop): string =>
+  `${target.kind === 'host' ? target.host : `mx:${target.domain}`}:${port}`;
 
 /**
  * Fails over between the hosts of one route, in order or, with `spread`, round-robin.
@@ -173,8 +173,8 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
   let turn = 0;
 
-  function inOrder({ way: route, port, others = [], spread }: DestinationSpec): Hop[] {
-    const all: Hop[] = [{ way: route, port }, ...others];
+  function inOrder({ target, port, others = [], spread }: DestinationSpec): Hop[] {
+    const all: Hop[] = [{ target, port }, ...others];
     const from = spread ? turn++ % all.length : 0;
     const rotated = [...all.slice(from), ...all.slice(0, from)];
     const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
@@ -194,7 +194,7 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
         // A host that is only being avoided is not down.
         if (options.avoid.length === 0) backOffUntilMs.set(nameOf(hop), now() + BACKOFF_MS);
         // A temporary failure of any host takes precedence over permanent ones.
-        if (last === null || last.answer.outcome === 'refused') last = error;
+        if (last === null || last.result.outcome === 'refused') last = error;
       }
     }
     throw last ?? new Error('the route has no host');

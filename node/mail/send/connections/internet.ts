@@ -45,7 +45,8 @@ export function internetDialler(
     own: { name: settings.hostname, addresses: ownAddresses },
     dns,
     policies,
-    onNoneFit: (domain, demand, fault) => statistics.note({ domain, demand, host: '', address: '', fault }),
+    onNoHostAllowed: (domain, requirement, fault) =>
+      statistics.note({ domain, requirement, host: '', address: '', fault }),
   };
   return { dial: dialWithFailover(createDial(resolver, settings.send), now), stop };
 }

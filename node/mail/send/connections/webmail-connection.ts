@@ -93,12 +93,12 @@ export async function openWebmailConnection(
         if (!isWhole()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
         const reply =
           REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
-        return { answers: all(resultOfReply(reply, false)), end: 'replied' };
+        return { results: all(resultOfReply(reply, false)), end: 'replied' };
       } catch (error) {
         socket.destroy();
         const result = localResult('later', '4.4.2', `lost connection: ${(error as Error).message}`);
-        if (error instanceof Unreadable) return { answers: all(result), end: 'unreadable' };
-        return { answers: all(result), end: isFirst ? 'lost' : 'lost-unused' };
+        if (error instanceof Unreadable) return { results: all(result), end: 'unreadable' };
+        return { results: all(result), end: isFirst ? 'lost' : 'lost-unused' };
       } finally {
         if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
       }

@@ -11,7 +11,7 @@ export const SUSPEND_MS_MAX = 300_000; // A recovered server is noticed within f
 /** The ports that all destinations share. */
 export type SharedPorts = Pick<
   DestinationPorts,
-  'dial' | 'linkSettings' | 'connectionsMax' | 'providerOf' | 'noteSession' | 'now' | 'log'
+  'dial' | 'connectionSettings' | 'connectionsMax' | 'providerOf' | 'noteSession' | 'now' | 'log'
 >;
 
 export interface DestinationSet {

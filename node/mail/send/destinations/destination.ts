@@ -25,7 +25,7 @@ const FAILURE_MEMORY_MS = 300_000; // Keeps the backoff growing while a server s
 
 /** A connection for one message. */
 export interface Slot {
-  readonly link: Connection;
+  readonly connection: Connection;
   readonly isFresh: boolean;
   readonly onResults: (results: readonly DeliveryResult[]) => void;
   /** Whether recipients with these deferrals are tried at another server. */
@@ -90,7 +90,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   /** Connections being opened for a message that another server has deferred. */
   let redialling = 0;
   let failures = 0;
-  let suspended: { untilMs: number; answer: DeliveryResult } | null = null;
+  let suspended: { untilMs: number; result: DeliveryResult } | null = null;
   let stopped = false;
 
   const limits = destinationLimits(spec, ports, () => pump());
@@ -138,7 +138,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     const at = await connect([], () => waiting.some((job) => job.failedHandshake));
     dialling -= 1;
     if (stopped) return;
-    if (at instanceof DialError) return onConnectFailed(at.answer);
+    if (at instanceof DialError) return onConnectFailed(at.result);
     onConnected();
     track(transmit(at, true, isCounted));
   }
@@ -156,7 +156,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       if (error instanceof DialError) return error;
       throw error;
     }
-    const { link: connection } = at;
+    const { connection } = at;
     live.add(connection);
     connection.onEnd(() => {
       limits.closed();
@@ -180,12 +180,12 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       return;
     }
     failures += 1;
-    suspended = { untilMs: now() + ports.waitAfter(failures), answer: result };
+    suspended = { untilMs: now() + ports.waitAfter(failures), result };
     for (const job of waiting.splice(0)) job.unreachable(result, suspended.untilMs);
   }
 
   async function transmit(at: ConnectedServer, fresh: boolean, isCounted: boolean): Promise<void> {
-    const { link: connection } = at;
+    const { connection } = at;
     for (let isFirst = true; ; isFirst = false) {
       const needsTurn = !(isFirst && isCounted);
       const job = mayStart(!needsTurn) ? nextJob() : undefined;
@@ -212,9 +212,9 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   }
 
   /** `nth` counts the servers tried for this message in this attempt, including this one. */
-  function slotAt({ link: connection, hasOthers }: ConnectedServer, isFresh: boolean, nth: number): Slot {
+  function slotAt({ connection, hasOthers }: ConnectedServer, isFresh: boolean, nth: number): Slot {
     return {
-      link: connection,
+      connection,
       isFresh,
       onResults: limits.onResults,
       triesNext(deferrals) {
@@ -251,7 +251,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
         end = await run;
         if (end === 'next') tried.push(at.server);
       }
-      if (!(at instanceof DialError)) quit(at.link);
+      if (!(at instanceof DialError)) quit(at.connection);
       if (stopped) return;
     }
     pump();
@@ -264,13 +264,13 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
 
   function keep(at: ConnectedServer): void {
     if (stopped) {
-      at.link.quit();
+      at.connection.quit();
       return;
     }
     const timer = setTimeout(() => {
       const index = idle.findIndex((cached) => cached.at === at);
       if (index >= 0) idle.splice(index, 1);
-      quit(at.link);
+      quit(at.connection);
     }, IDLE_KEEP_MS);
     idle.push({ at, timer });
   }
@@ -279,7 +279,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     spec,
     add(job) {
       if (suspended !== null && now() < suspended.untilMs) {
-        job.unreachable(suspended.answer, suspended.untilMs);
+        job.unreachable(suspended.result, suspended.untilMs);
         return;
       }
       waiting.push(job);
@@ -313,7 +313,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       waiting.length = 0; // The messages stay in the queue and are found at the next start.
       for (const cached of idle.splice(0)) {
         clearTimeout(cached.timer);
-        cached.at.link.quit();
+        cached.at.connection.quit();
       }
       const timer = setTimeout(() => {
         for (const connection of live) connection.drop();

@@ -139,7 +139,7 @@ export function providersBy(
     );
   }
 
-  return ({ way: route }) => (providers.length === 0 || route.kind !== 'mx' ? null : find(route.domain));
+  return ({ target }) => (providers.length === 0 || target.kind !== 'mx' ? null : find(target.domain));
 }
 
 export interface DestinationLimits extends Omit<Throttle, 'connectionsMax'> {

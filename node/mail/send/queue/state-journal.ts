@@ -38,7 +38,7 @@ export interface DeferredMessage {
   readonly heldUntilMs: number;
   readonly unreachable: string | null;
   /** When a delay notice or expiry is due, whether or not the destination is reachable. */
-  readonly lookAtMs: number;
+  readonly deadlineMs: number;
   /** See `QueuedState`. */
   readonly asksFor: readonly string[];
   readonly isCancelled: boolean;
@@ -65,16 +65,25 @@ export function stateOf(mail: DeferredMessage): QueuedState {
 
 const NONE: readonly string[] = [];
 
-export type LookAt = (state: QueuedState) => number;
+export type DeadlineOf = (state: QueuedState) => number;
 
-function deferredMessageOf(state: QueuedState, line: string, lookAt: LookAt): DeferredMessage {
+function deferredMessageOf(state: QueuedState, line: string, deadlineOf: DeadlineOf): DeferredMessage {
   const { nextAtMs, held, heldUntilMs = Number.POSITIVE_INFINITY, unreachable, asksFor = NONE } = state;
   const isCancelled = state.cancellations !== undefined;
-  return { line, nextAtMs, held, heldUntilMs, unreachable, lookAtMs: lookAt(state), asksFor, isCancelled };
+  return {
+    line,
+    nextAtMs,
+    held,
+    heldUntilMs,
+    unreachable,
+    deadlineMs: deadlineOf(state),
+    asksFor,
+    isCancelled,
+  };
 }
 
 /** `sizeBytes` is the end of the last complete line. */
-function load(path: string, log: Log, lookAt: LookAt) {
+function load(path: string, log: Log, deadlineOf: DeadlineOf) {
   const waiting = new Map<string, DeferredMessage>();
   const left = new Set<string>();
   let lines = 0;
@@ -88,7 +97,7 @@ function load(path: string, log: Log, lookAt: LookAt) {
       waiting.delete(line.gone);
       left.add(line.gone);
     } else if ('forgotten' in line) left.delete(line.forgotten);
-    else waiting.set(line.queueId, deferredMessageOf(line, text, lookAt));
+    else waiting.set(line.queueId, deferredMessageOf(line, text, deadlineOf));
   }
   return { waiting, left, lines, sizeBytes };
 }
@@ -97,11 +106,11 @@ export async function openStateJournal(
   layout: Layout,
   log: Log,
   onBroken: (error: Error) => void,
-  lookAt: LookAt = ({ expiresAtMs }) => expiresAtMs,
+  deadlineOf: DeadlineOf = ({ expiresAtMs }) => expiresAtMs,
 ): Promise<StateJournal> {
   mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
-  const { waiting, left, lines, sizeBytes } = load(path, log, lookAt);
+  const { waiting, left, lines, sizeBytes } = load(path, log, deadlineOf);
   let file = await open(path, 'a', FILE_MODE);
   await file.truncate(sizeBytes); // A torn last line was never acknowledged.
   await syncNamesIn(layout.queueState);
@@ -206,7 +215,7 @@ export async function openStateJournal(
     hasLeft: (queueId) => left.has(queueId),
     put(state) {
       const line = JSON.stringify(state);
-      waiting.set(state.queueId, deferredMessageOf(state, line, lookAt));
+      waiting.set(state.queueId, deferredMessageOf(state, line, deadlineOf));
       return append(line);
     },
     gone(queueId) {

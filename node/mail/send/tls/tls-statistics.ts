@@ -31,7 +31,7 @@ const FAULTS_MAX = 50;
 export interface TlsSession {
   /** The recipient domain. */
   readonly domain: string;
-  readonly demand: TlsRequirement;
+  readonly requirement: TlsRequirement;
   /** The mail server; empty if none was reached. */
   readonly host: string;
   readonly address: string;
@@ -109,7 +109,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
 
   const jobs = startJobs(log, [{ name: 'save TLS statistics', intervalMs: WRITE_MS, run: rotate }]);
   return {
-    note({ domain, demand: requirement, fault, ...where }) {
+    note({ domain, requirement, fault, ...where }) {
       const policy = policyAt(domain, requirement);
       if (policy === null) return;
       isChanged = true;

@@ -20,8 +20,8 @@ export interface FollowPorts {
   readonly gateway: string;
   readonly posts: PostsFolder;
   readonly dial: DialServer;
-  readonly onNews: (response: PollResponse) => void;
-  readonly onFault: (fault: ServerError) => void;
+  readonly onResponse: (response: PollResponse) => void;
+  readonly onError: (fault: ServerError) => void;
   readonly log: Log;
 }
 
@@ -35,7 +35,7 @@ export interface FollowedServer {
 }
 
 export function followServer(route: WebmailRoute, first: SharedState, ports: FollowPorts): FollowedServer {
-  const { gateway, posts, dial, onNews, onFault, log } = ports;
+  const { gateway, posts, dial, onError, log } = ports;
   const client = serverClient(route, dial);
   let shared = first;
   /** The state that the server has; null if it must be sent again. */
@@ -98,7 +98,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       if (stopped) return;
       onResponse();
       mark = response.mark;
-      onNews(response);
+      ports.onResponse(response);
       await fetchItems(response);
     }
   }
@@ -113,7 +113,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       } catch (error) {
         if (stopped) return;
         known = null;
-        onFault(error instanceof ServerError ? error : new ServerError('other', (error as Error).message));
+        onError(error instanceof ServerError ? error : new ServerError('other', (error as Error).message));
         await new Promise<void>((resolve) => {
           const timer = setTimeout(resolve, waitMs);
           wake = () => {

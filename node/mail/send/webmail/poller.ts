@@ -35,7 +35,7 @@ export interface PollerPorts {
   readonly dial: DialServer;
   readonly now: () => number;
   /** Called when a server becomes reachable. */
-  readonly onBack: (name: string) => void;
+  readonly onReachable: (name: string) => void;
   readonly log: Log;
 }
 
@@ -52,7 +52,7 @@ interface Server {
 }
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
-  const { layout, gateway, dial, now, onBack, log } = ports;
+  const { layout, gateway, dial, now, onReachable, log } = ports;
   const posts = await openPostsFolder(layout.webmailPosts);
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
@@ -94,7 +94,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       refusedPosts = posts.tidy((post) => all.some(({ listed }) => listed?.has(post)), now());
     write();
     replicator.onResults(client, response);
-    if (isBack) onBack(name);
+    if (isBack) onReachable(name);
   }
 
   function onError(server: Server, { kind, message }: ServerError): void {
@@ -121,8 +121,8 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       listed: null,
       followed: followServer(route, file, {
         ...{ gateway, posts, dial, log },
-        onNews: (response) => onResponse(server, response),
-        onFault: (fault) => onError(server, fault),
+        onResponse: (response) => onResponse(server, response),
+        onError: (fault) => onError(server, fault),
       }),
     };
     servers.set(route.name, server);

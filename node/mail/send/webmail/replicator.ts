@@ -66,10 +66,10 @@ export function createReplicator(ports: {
     const slow = setTimeout(markBehind, LONG_MS, name);
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
-      const { isOurs, last } = await copyMailboxes(from.client, to.client, gateway);
-      if (isOurs) done.set(pairOf(from, to), `${from.response.store} ${last}`);
+      const { hasLease, last } = await copyMailboxes(from.client, to.client, gateway);
+      if (hasLease) done.set(pairOf(from, to), `${from.response.store} ${last}`);
       if (behind.delete(name)) onChange();
-      if (isOurs) await copyFailures(from, to);
+      if (hasLease) await copyFailures(from, to);
     } catch (error) {
       const { message } = error as Error;
       if (!behind.has(name))
@@ -152,7 +152,7 @@ type Row = z.infer<typeof rowSchema>;
 
 interface CopiedUntil {
   /** False if another gateway holds the replication lease. */
-  readonly isOurs: boolean;
+  readonly hasLease: boolean;
   /** The number of the last change that `to` has. */
   readonly last: number;
 }
@@ -165,7 +165,7 @@ interface CopiedUntil {
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
   const acquireLease = () => from.call('POST', '/copying', copyingSchema, { holder });
   const { granted, store, last } = await acquireLease();
-  if (!granted) return { isOurs: false, last };
+  if (!granted) return { hasLease: false, last };
   let { number } = await to.call('GET', `/seen/${store}`, seenSchema);
   while (number < last) {
     const { changes } = await from.call('GET', `/changes?after=${number}`, changesSchema);
@@ -177,7 +177,7 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
     await to.send('PUT', `/seen/${store}`, { number });
     await acquireLease(); // Renews the lease.
   }
-  return { isOurs: true, last };
+  return { hasLease: true, last };
 }
 
 /**

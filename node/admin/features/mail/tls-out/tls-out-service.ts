@@ -113,9 +113,9 @@ export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { 
 async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const { settings, fetch } = deps;
   const spec = createRouter(settings.send.routes)(`postmaster@${domain}`, false);
-  if (spec.way.kind === 'host') return routed(domain, spec, spec.way.host);
+  if (spec.target.kind === 'host') return routed(domain, spec, spec.target.host);
   const dns = resolverVia(fetch);
-  const target = spec.way.domain;
+  const target = spec.target.domain;
   const policy = settings.send.mtaSts ? await policyOf(target, dns, deps) : null;
   const reports = await dns(`_smtp._tls.${target}`, 'TXT').then(textsIn, () => []);
   const validates = secureDnsOf(settings) !== null;

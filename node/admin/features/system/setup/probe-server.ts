@@ -21,7 +21,14 @@ export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${br
 
 async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<ProbeSession> {
   const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
-  const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
+  const spec = {
+    key: host,
+    target: { kind: 'host', host },
+    port,
+    tls,
+    user: null,
+    passwordFile: null,
+  } as const;
   return openProbeSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 

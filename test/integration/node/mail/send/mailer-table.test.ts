@@ -41,7 +41,7 @@ async function start(routes: Route[], more: Partial<Settings['send']> = {}): Pro
 describe('a row of the mailer table', () => {
   const hostOf = (rows: Partial<Route>[], address: string): string => {
     const route = createRouter(rows.map((row) => ({ ...routeTo(25), ...row })));
-    const { way } = route(address, false);
+    const { target: way } = route(address, false);
     return way.kind === 'host' ? way.host : `mx:${way.domain}`;
   };
 

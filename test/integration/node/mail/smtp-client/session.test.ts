@@ -52,7 +52,8 @@ function sent(mail = '', recipients: readonly string[] = [], content = CONTENT):
   return transact(session, transmission, content, content.length, limits);
 }
 
-const said = ({ answers }: Delivered): string[] => answers.map(({ outcome, text }) => `${outcome}: ${text}`);
+const said = ({ results: answers }: Delivered): string[] =>
+  answers.map(({ outcome, text }) => `${outcome}: ${text}`);
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
@@ -154,7 +155,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       await connected({ ehlo, body: () => 'drop' });
       const delivered = await sent();
       assert.deepEqual(
-        delivered.answers.map(({ outcome, status }) => [outcome, status]),
+        delivered.results.map(({ outcome, status }) => [outcome, status]),
         Array(2).fill(['later', '4.4.2']),
       );
       assert.equal(delivered.end, 'lost');

@@ -51,7 +51,7 @@ const paired = (): Promise<void> =>
 
 async function link(to: WebmailRoute = way): Promise<Connection> {
   const socket = connect({ host: to.host, port: to.port });
-  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, demand: NO_REQUIREMENT };
+  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, requirement: NO_REQUIREMENT };
   const opened = await openWebmailConnection(dialled, to, { idleTimeoutMs: 10_000 });
   links.push(opened);
   return opened;
@@ -71,7 +71,7 @@ function framed(told: object, sealed: Uint8Array): Buffer {
 }
 
 async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: number): Promise<string> {
-  const { answers } = await to.deliver(TO_MIA, content, sizeBytes);
+  const { results: answers } = await to.deliver(TO_MIA, content, sizeBytes);
   return `${answers[0]?.outcome} ${answers[0]?.status}`;
 }
 

@@ -128,7 +128,7 @@ export async function testCourier(
   const back: string[] = [];
   const courier = await startWebmailPoller({
     ...{ layout, gateway, log, dial: dialHost, now: Date.now },
-    onBack: (name) => back.push(name),
+    onReachable: (name) => back.push(name),
   });
   let servers: readonly WebmailRoute[] = [];
   return {

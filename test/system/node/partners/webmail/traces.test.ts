@@ -84,10 +84,10 @@ async function deliver(way: WebmailRoute): Promise<void> {
     hostname: host,
     address: host,
     port,
-    demand: NO_REQUIREMENT,
+    requirement: NO_REQUIREMENT,
   };
   const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: 10_000 });
-  const { answers } = await link.deliver({ addresses: [MIA] } as never, content, content.length);
+  const { results: answers } = await link.deliver({ addresses: [MIA] } as never, content, content.length);
   link.drop();
   assert.equal(answers[0]?.outcome, 'accepted', JSON.stringify(answers));
 }

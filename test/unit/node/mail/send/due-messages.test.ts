@@ -19,7 +19,7 @@ class Waiting extends Map<string, DeferredMessage> {
 
 const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
   ...{ line: '', nextAtMs: NOW, held: false, heldUntilMs: Number.POSITIVE_INFINITY },
-  ...{ unreachable: null, lookAtMs: NOW + 100 * HOUR, asksFor: [], isCancelled: false, ...given },
+  ...{ unreachable: null, deadlineMs: NOW + 100 * HOUR, asksFor: [], isCancelled: false, ...given },
 });
 
 function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
@@ -87,7 +87,7 @@ describe('a queued message', () => {
   });
 
   it('is not examined while its destination is busy, unless a notice or its expiry is due', () => {
-    const ending = { unreachable: 'there', lookAtMs: NOW + 20_000 };
+    const ending = { unreachable: 'there', deadlineMs: NOW + 20_000 };
     const { place, due, looksFrom } = queueOf({ ...many({ unreachable: 'there' }), ending });
     place.isFull = true;
     assert.deepEqual([due(0), looksFrom(TICK), due(20_000)], [[], 0, ['ending']]);

@@ -75,7 +75,7 @@ function gateway(
 async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
   mock.timers.enable({ apis: ['setTimeout'] });
   dispatch.take(job);
-  while (dispatch.underWay > 0) {
+  while (dispatch.inProgress > 0) {
     if (isWaiting) mock.timers.tick(30_000);
     isWaiting = false;
     await setImmediate();

@@ -57,7 +57,7 @@ async function dialTo(domain: string, records: Records, port: number, wanted: Wa
 async function refusalOf(domain: string, records: Records, port: number, wanted: Wanted = {}) {
   const error = await dialTo(domain, records, port, wanted).catch((e: unknown) => e);
   assert.ok(error instanceof DialError);
-  return error.answer;
+  return error.result;
 }
 
 const mx = (...hosts: [string, number][]) => hosts.map(([exchange, priority]) => ({ exchange, priority }));
@@ -213,8 +213,8 @@ describe('with an enforced MTA-STS policy', () => {
     const { port } = await ownHop();
     const records = { ...hosts, 'MX o.example': mx(['evil.example', 1], ['m.good.example', 9]) };
     const dialled = await dialTo('o.example', records, port, { policy });
-    assert.deepEqual([dialled.hostname, dialled.demand.kind], ['m.good.example', 'mta-sts']);
-    assert.equal((await dialTo('o.example', records, port)).demand.kind, 'none');
+    assert.deepEqual([dialled.hostname, dialled.requirement.kind], ['m.good.example', 'mta-sts']);
+    assert.equal((await dialTo('o.example', records, port)).requirement.kind, 'none');
   });
 
   it('mail waits if it lists none of them', async () => {
@@ -244,6 +244,6 @@ describe('a route', () => {
     });
     const error = await dial(spec, { connectTimeoutMs: 3000, avoid: [] }).catch((e: unknown) => e);
     assert.ok(error instanceof DialError);
-    assert.deepEqual([error.answer.outcome, error.answer.status], ['later', '4.4.1']);
+    assert.deepEqual([error.result.outcome, error.result.status], ['later', '4.4.1']);
   });
 });
