@@ -12,6 +12,7 @@ import { type Condition, compileCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import { type Party, personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
+import { AUTHENTICATION_CONDITIONS } from './message-conditions.ts';
 import { OPPOSITE } from './partial-match.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -92,7 +93,7 @@ function compileEvaluator(c: Condition, definitions: Definitions): Evaluator {
   }
   const test = compileCondition(c, definitions);
   const side = 'group' in c ? c.group.of : 'attribute' in c ? c.attribute.of : null;
-  const isAboutChecks = 'authentication' in c;
+  const isAboutChecks = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in c);
   return ({ mail, recipient, sides, isEarly }) => {
     if (isAboutChecks && isEarly) return 'perhaps';
     const matches = test(mail, recipient);

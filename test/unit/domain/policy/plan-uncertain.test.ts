@@ -10,6 +10,7 @@ import {
   parseDecision,
   serialiseDecision,
 } from '#domain/policy/decision-record.ts';
+import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import { explainRules } from '#domain/policy/explain.ts';
 import type { PersonFacts, RecipientFacts, UnknownPerson } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
@@ -146,4 +147,17 @@ describe('a user whose directory does not respond', () => {
       plans,
     );
   });
+});
+
+describe('a rule that combines a directory condition with an authentication check', () => {
+  for (const check of ['spf', 'dkim', 'dmarc']) {
+    it(`gets its lookup before the ${check} result is known`, () => {
+      const rules = book([
+        rule('Board', { all: [{ [check]: 'pass' }, BOARD] }, ENCRYPT),
+        rule('Rest', { always: true }, PLAIN),
+      ]);
+      const facts = { ...mail, senderPerson: unknown({ because: 'not-asked' }) };
+      assert.deepEqual(requiredDirectoryLookups(rules, facts, partner, []), ['alice@example.org']);
+    });
+  }
 });
