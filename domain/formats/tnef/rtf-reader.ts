@@ -190,7 +190,7 @@ export class RtfReader {
     else if (word === 'strike') state.style = { ...style, struck: isOn };
     else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
     else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
-    else if (CHARACTERS[word] !== undefined) this.#write(CHARACTERS[word]);
+    else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
     else if (MARKS.has(word) && this.#isVisible()) this.#mark(word);
   }
 

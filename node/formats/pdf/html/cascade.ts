@@ -19,15 +19,19 @@ const SIZE_MIN = 7.5;
 const SIZE_HIDDEN_MAX = 1.5;
 const SIZE_MAX = 30;
 const LINK: Colour = [0.04, 0.33, 0.68];
-const HEADINGS: Readonly<Record<string, number>> = { h1: 19, h2: 16, h3: 13.5, h4: 12, h5: 11, h6: 10 };
+const HEADINGS = new Map(Object.entries({ h1: 19, h2: 16, h3: 13.5, h4: 12, h5: 11, h6: 10 }));
 const FONT_SIZES = [7.5, 8, 10, 11, 13.5, 17, 22, 28];
-const KEYWORD_SIZES: Readonly<Record<string, number>> = {
-  ...{ 'xx-small': 7.5, 'x-small': 8, small: 9.5, medium: 11, large: 13.5, 'x-large': 17, 'xx-large': 22 },
-};
+const KEYWORD_SIZES = new Map(
+  Object.entries({
+    ...{ 'xx-small': 7.5, 'x-small': 8, small: 9.5, medium: 11, large: 13.5, 'x-large': 17, 'xx-large': 22 },
+  }),
+);
 
-const LIST_TYPES: Readonly<Record<string, string>> = {
-  ...{ 1: 'decimal', a: 'lower-alpha', A: 'upper-alpha', i: 'lower-roman', I: 'upper-roman' },
-};
+const LIST_TYPES = new Map(
+  Object.entries({
+    ...{ 1: 'decimal', a: 'lower-alpha', A: 'upper-alpha', i: 'lower-roman', I: 'upper-roman' },
+  }),
+);
 const MARKERS = new Set(
   'none disc circle square decimal decimal-leading-zero lower-alpha upper-alpha lower-latin upper-latin lower-roman upper-roman'.split(
     ' ',
@@ -61,7 +65,7 @@ class StyleBuilder {
 
   tag(tag: string): void {
     const text = this.#text;
-    const heading = HEADINGS[tag];
+    const heading = HEADINGS.get(tag);
     if (heading !== undefined) {
       text.bold = true;
       text.sizePt = heading;
@@ -108,7 +112,7 @@ class StyleBuilder {
       if (face !== undefined) this.#family(face);
     }
     if ((tag === 'ol' || tag === 'ul' || tag === 'li') && type !== undefined)
-      this.#style.marker = LIST_TYPES[type] ?? type;
+      this.#style.marker = LIST_TYPES.get(type) ?? type;
   }
 
   declare(declarations: Declarations): void {
@@ -221,7 +225,7 @@ class StyleBuilder {
   }
 
   #size(keyword: string): void {
-    const size = KEYWORD_SIZES[keyword] ?? cssLength(keyword, this.#parentSize, this.#parentSize);
+    const size = KEYWORD_SIZES.get(keyword) ?? cssLength(keyword, this.#parentSize, this.#parentSize);
     if (keyword === 'smaller') this.#text.sizePt = this.#parentSize * 0.85;
     else if (keyword === 'larger') this.#text.sizePt = this.#parentSize * 1.2;
     else if (size !== null && size >= 0) this.#text.sizePt = size;

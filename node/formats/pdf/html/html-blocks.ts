@@ -21,7 +21,7 @@ import type { LinkNotes } from './link-notes.ts';
 
 // List markers (CSS Counter Styles 3 §6).
 
-const BULLETS: Readonly<Record<string, string>> = { disc: '•', circle: '◦', square: '▪' };
+const BULLETS = new Map(Object.entries({ disc: '•', circle: '◦', square: '▪' }));
 const ROMAN = [
   [1000, 'm'],
   [900, 'cm'],
@@ -41,7 +41,7 @@ const ROMAN = [
 /** Empty for `none`. */
 function listMarker(kind: string, number: number): string {
   if (kind === 'none') return '';
-  const bullet = BULLETS[kind];
+  const bullet = BULLETS.get(kind);
   if (bullet !== undefined) return bullet;
   if (/roman$/.test(kind) && number > 0 && number < 4000) return `${cased(kind, roman(number))}.`;
   if (/(?:alpha|latin)$/.test(kind) && number > 0) return `${cased(kind, letters(number))}.`;

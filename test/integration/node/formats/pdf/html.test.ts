@@ -37,6 +37,11 @@ function inOrder(text: string, ...words: string[]): void {
 }
 
 describe('an HTML message in the PDF', () => {
+  it('treats tags and list types that are named like object members as unknown', () => {
+    const { text } = seen('<constructor>first</constructor><ol type="constructor"><li>second</li></ol>');
+    inOrder(text, 'first', '1. second');
+  });
+
   it('from a word processor: lists, a data table, the signature image', () => {
     const { text, tags, attachments, pictures } = fixture('outlook.html');
     inOrder(

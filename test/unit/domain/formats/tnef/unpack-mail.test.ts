@@ -98,6 +98,12 @@ describe('a winmail.dat', () => {
     assert.match(html, /<table[^>]*>\s*<tr><td>one<\/td><td>two<\/td><\/tr>\s*<\/table>\s*<div>end<\/div>/);
   });
 
+  it('ignores an unknown RTF control word that is also the name of an object member', () => {
+    const rtf = Buffer.from(String.raw`{\rtf1\ansi\b one\b0 \constructor  two\par}`);
+    const html = unpackedOf(outlookMail(writeTnef({ rtf }), null)).content('text/html');
+    assert.match(html.toString(), /<b>one<\/b> two/);
+  });
+
   it('keeps a text that differs, so that nothing the author wrote is hidden', () => {
     const seen = unpackedOf(outlookMail(tnefOf('The text in Outlook', []), 'A note of another server'));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, text/plain)');
