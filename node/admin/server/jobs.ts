@@ -40,7 +40,7 @@ export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'poll'>): J
       name: 'time-stamp the event log',
       intervalMs: 2 * SECOND_MS,
       runAtStart: true,
-      run: checkpointStampJob({ ...deps, judge: validator }, leader('checkpoint-stamps')),
+      run: checkpointStampJob({ ...deps, validator }, leader('checkpoint-stamps')),
     },
     {
       name: 'finish erasures',

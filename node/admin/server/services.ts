@@ -184,7 +184,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     notices: noticesService(deps),
     domainKeys: domainKeysService({ ...deps, authority }),
     residentKeys: hsmKeysService(deps),
-    timeStamps: timeStampsService({ ...deps, judge: validator }),
+    timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),
     system: systemService(deps, status),
     serverCertificates: serverCertificatesService(deps),

@@ -175,7 +175,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log })),
     finish: systemMailSigner(models, { keys, hostname, scratch: layout.scratch }),
-    judge: certificateValidator(models, validate, nowMs, authorities.untrusted),
+    validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
     search: partnerKeySearch({ models, fetch, keys, nowMs }),
     directory: createDirectoryCache({ models, fetch, keys, nowMs }),
   };

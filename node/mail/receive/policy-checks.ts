@@ -4,6 +4,7 @@
  * Cheap checks come first and DNS last. Each function returns a rejection, or null to proceed.
  */
 
+import { domainOf } from '#domain/formats/address/address.ts';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
@@ -117,8 +118,6 @@ const isPrivate = peersIn([
   ...['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', '100.64.0.0/10'],
   ...['::1/128', 'fc00::/7', 'fe80::/10'],
 ]);
-
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 async function checkDns(
   { policy, dns }: ReceiveContext,

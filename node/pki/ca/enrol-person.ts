@@ -6,7 +6,7 @@
  */
 
 import type { Draft } from '#consensus/event-log.ts';
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -136,8 +136,6 @@ async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, inde
     draftOf(keyRecordDecider, keyStream(keyId), event, meta, index + i),
   );
 }
-
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 // A user's new keys and certificates, per the mail domain's profile, with the events that record them.
 

@@ -90,7 +90,7 @@ const CA_HINT = "add the CA of the server's TLS certificate to its trusted certi
 export interface TimeStampPorts {
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
-  readonly judge: Pick<CertificateValidator, 'validateSigner'>;
+  readonly validator: Pick<CertificateValidator, 'validateSigner'>;
   readonly nowMs: () => number;
 }
 
@@ -108,7 +108,7 @@ const failed = (why: string): TimeStampResult => ({ kind: 'failed', why });
 
 /** Never rejects for server errors; rejects if `keys` does. */
 export async function requestTimeStamp(
-  { fetch, keys, judge, nowMs }: TimeStampPorts,
+  { fetch, keys, validator, nowMs }: TimeStampPorts,
   server: TimeStampServer,
   data: Uint8Array,
 ): Promise<TimeStampResult> {
@@ -143,7 +143,7 @@ export async function requestTimeStamp(
   }
   const { certificate, certificates: others } = stamp;
   const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-  const { problem, identity } = await judge.validateSigner(request);
+  const { problem, identity } = await validator.validateSigner(request);
   // An unknown revocation status is acceptable: whoever verifies the signature checks it, perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {
     return failed(

@@ -79,12 +79,12 @@ async function lookups(gateway: Gateway): Promise<number[]> {
   const validate = validateClient(gateway.layout);
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);
-  const judge = certificateValidator(models, validate, Date.now);
+  const validator = certificateValidator(models, validate, Date.now);
   const took: number[] = [];
   for (let i = 0; i < LOOKUPS; i++) {
     const address = addressOfPartner((i * 7919) % PARTNERS);
     const from = performance.now();
-    const { found, why } = await certificateFor(models, address, judge, Date.now());
+    const { found, why } = await certificateFor(models, address, validator, Date.now());
     took.push(performance.now() - from);
     if (!found) throw new Error(`${address}: ${why}`);
   }

@@ -21,18 +21,18 @@ import type { Learn } from './learn-capabilities.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 
 interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
-  readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
+  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
   readonly pendingImports: PendingKeys;
 }
 
 export function certificateImporter(ports: ImportPorts): Learn {
-  const { models, judge, pendingImports, node, nowMs, log } = ports;
+  const { models, validator, pendingImports, node, nowMs, log } = ports;
 
   async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
     if (forAnswers === null) return;
-    const { path, problem } = await judge.pathToEncrypt(forAnswers.certificate, forAnswers.others);
+    const { path, problem } = await validator.pathToEncrypt(forAnswers.certificate, forAnswers.others);
     const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;

@@ -26,7 +26,7 @@ import { catchUp, type ProtectContext } from '../context/context.ts';
 import { importCommand } from './store-certificate.ts';
 
 export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
-  readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
+  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }
 
@@ -72,12 +72,12 @@ async function storeCertificate(
   der: Uint8Array,
   meta: CommandMeta,
 ): Promise<void> {
-  const { models, judge } = ports;
+  const { models, validator } = ports;
   const leaf = cachedCertificate(der);
   const facts = factsOfCertificate(leaf, null);
   const hasAddress = facts.addresses.some((item) => addressKey(item) === addressKey(address));
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
-  const { path, problem, isIssuerUnavailable } = await judge.pathToEncrypt(der, certificates);
+  const { path, problem, isIssuerUnavailable } = await validator.pathToEncrypt(der, certificates);
   // Revocation is checked again for each message, which is deferred while the status is unknown.
   const isGood = path !== null && (problem === null || problem === 'revocation-unknown');
   // A trusted source makes up for a missing path, but only for this one address and never against an explicit trust

@@ -28,18 +28,18 @@ import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests
 import type { PolicyScope } from './policy-scope.ts';
 
 interface RecipientPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
-  readonly judge: EncryptionValidator;
+  readonly validator: EncryptionValidator;
   readonly directory: UserDirectory;
   readonly search: Pick<PartnerKeySearch, 'summaryFor'>;
 }
 
 /** The keys to encrypt to. */
 export const partnerKeysOf = async (
-  { models, judge }: Pick<RecipientPorts, 'models' | 'judge'>,
+  { models, validator }: Pick<RecipientPorts, 'models' | 'validator'>,
   address: string,
   nowMs: number,
 ): Promise<EncryptionKeys> => ({
-  certificate: await certificateFor(models, address, judge, nowMs),
+  certificate: await certificateFor(models, address, validator, nowMs),
   openPgp: await openPgpKeyFor(models, address, nowMs),
 });
 
@@ -76,7 +76,7 @@ export async function recipientKeys(
     form: names.map((name) => models.partners.inForce(name).form).find((known) => known !== undefined),
     openPgpKey: openPgp.found,
     whyNoOpenPgpKey: openPgp.why,
-    ...(isOurs && { client: await clientKeysOf(models, address, ports.judge, nowMs) }),
+    ...(isOurs && { client: await clientKeysOf(models, address, ports.validator, nowMs) }),
     keySearch: ports.search.summaryFor(address),
     // `name+tag@` is the same user, so the keys of both names may decrypt.
     decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),

@@ -40,7 +40,7 @@ const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
 export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
-  readonly judge: CertificateValidator;
+  readonly validator: CertificateValidator;
   readonly directory: UserDirectory;
   readonly provision: ProvisionKeys;
   readonly learn: Learn;
@@ -74,7 +74,7 @@ export function createRequestHandler(
     },
     signingKeys: (params) => signingKeysOf(ports, params),
     keysToSend: (params) => keysToSend(ports, params.address, params.kinds),
-    signer: (params) => ports.judge.validateSigner(params),
+    signer: (params) => ports.validator.validateSigner(params),
     timeStamp: (params) => ports.timeStamp(params),
     announced: async (params) => {
       ports.learn(params);
@@ -142,7 +142,7 @@ async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<Fact
     return {
       ...facts,
       senderPerson: senderPerson(ports.directory, request, facts.author, facts.sender?.isOurs === true),
-      knowledge: `${position} ${ports.judge.revision}`,
+      knowledge: `${position} ${ports.validator.revision}`,
       recipients,
     };
   }

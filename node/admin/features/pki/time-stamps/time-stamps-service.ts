@@ -46,7 +46,7 @@ export type TimeStampTrial =
 
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
-  readonly judge: CertificateValidator;
+  readonly validator: CertificateValidator;
 }
 
 export type TimeStampsService = ReturnType<typeof timeStampsService>;

@@ -48,7 +48,7 @@ type HandlerDeps = Parameters<typeof createRequestHandler>[0];
 /** Serves the lookups of a dry run. Keys are looked up exactly as in the pipeline, but never created. */
 export function dryRunLookups(
   { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<HandlerDeps, 'nowMs'>,
-  validator: HandlerDeps['judge'],
+  validator: HandlerDeps['validator'],
   people: HandlerDeps['directory'],
 ) {
   const unsupported = (what: string) => async (): Promise<never> => {
@@ -56,7 +56,7 @@ export function dryRunLookups(
   };
   return createRequestHandler({
     models,
-    judge: validator,
+    validator,
     directory: people,
     learn: () => {},
     keepOpenPgpKey: () => {},

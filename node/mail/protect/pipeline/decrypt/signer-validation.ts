@@ -7,7 +7,7 @@
 
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { LayerReport, TimeStampReport } from '#domain/mail/verdict.ts';
@@ -116,9 +116,6 @@ export function withoutRevocationCheck(layer: SignedLayer): SignedLayer {
 /** For a report that names the signer under another problem than `revocation-unknown`. */
 export const markedUnchecked = (layer: SignedLayer): SignedLayer =>
   layer.signer ? { ...layer, signer: { ...layer.signer, revocationUnchecked: true } } : layer;
-
-/** `address` must be canonical. */
-export const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 /** The address in Sender; null when there is not exactly one. */
 export function senderOf(header: Header): string | null {

@@ -4,6 +4,7 @@
  * Plaintext goes to encrypted scratch space, where it is unreadable until the outcome is known.
  */
 
+import { domainOf } from '#domain/formats/address/address.ts';
 import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { windowOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
@@ -21,13 +22,7 @@ import { isMessageName } from '../content/protected-part.ts';
 import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
 import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
 import { announce, certificateForReplies } from './report-signer.ts';
-import {
-  domainOf,
-  signedBySender,
-  timeStampOf,
-  validateSigner,
-  withoutRevocationCheck,
-} from './signer-validation.ts';
+import { signedBySender, timeStampOf, validateSigner, withoutRevocationCheck } from './signer-validation.ts';
 
 export async function openCms(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);

@@ -71,8 +71,10 @@ export interface OpeningStage {
   remove(): void;
 }
 
-/** `judge` validates certificates; by default all are valid. */
-export async function openingStage(judge?: CertificateValidator['validateSigner']): Promise<OpeningStage> {
+/** `validator` validates certificates; by default all are valid. */
+export async function openingStage(
+  validator?: CertificateValidator['validateSigner'],
+): Promise<OpeningStage> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
   const layout = layoutOf(root);
   const keys = await demoPartner(layout, Date.now());
@@ -112,7 +114,7 @@ export async function openingStage(judge?: CertificateValidator['validateSigner'
     }
     if (question === 'sentKey') sentKeys.push(params as SentKey);
     if (question !== 'signer') return null;
-    if (judge) return judge(params as SignerQuery);
+    if (validator) return validator(params as SignerQuery);
     const leaf = readCertificate((params as SignerQuery).certificate);
     const identity = { name: 'CN=Partner', addresses: addressesOf(leaf), fingerprint: leaf.sha256 };
     return { problem: null, identity: { ...identity, issuer: null, claimedAtMs: null } };

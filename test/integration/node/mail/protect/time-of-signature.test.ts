@@ -82,12 +82,12 @@ function trusting({ certificate }: Made): ReadModels {
 
 let stage: OpeningStage;
 before(async () => {
-  const judge = certificateValidator(
+  const validator = certificateValidator(
     trusting(top),
     validationHere(() => now, lists),
     () => now,
   );
-  stage = await openingStage((question) => judge.validateSigner(question));
+  stage = await openingStage((question) => validator.validateSigner(question));
 });
 after(() => stage?.remove());
 

@@ -54,7 +54,7 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
     log: pino({ enabled: false }),
     fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.0/8'])) },
     keys: { openToken: async ({ purpose, token }) => Buffer.from(`${purpose} ${token}`) },
-    judge: certificateValidator(
+    validator: certificateValidator(
       models,
       validationHere(() => nowMs),
       () => nowMs,

@@ -23,7 +23,7 @@ import { runningLedger } from '../../storage/ledger/running-ledger.ts';
 const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
 
 export interface RealParts {
-  readonly parts: CertificatesDeps & { readonly judge: CertificatesDeps['validator'] };
+  readonly parts: CertificatesDeps;
   /** A request by this operator, or by `cli`, at the current time. */
   by(who: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
@@ -56,7 +56,6 @@ export async function realParts(): Promise<RealParts> {
     models,
     feed,
     validator,
-    judge: validator,
     authority,
     nowMs,
   };

@@ -26,7 +26,7 @@ export function newOrder({ account, payload }: Signed): Order | null {
   return { address: identifier.value, account, parts, status: 'pending', ...open };
 }
 
-export function judge(order: Order, joined: 'octets' | 'text'): void {
+export function validator(order: Order, joined: 'octets' | 'text'): void {
   if (order.status !== 'pending' || !order.told || order.response === null) return;
   const octets = Buffer.concat(order.parts.map((one) => Buffer.from(one, 'base64url')));
   const token = joined === 'text' ? order.parts.join('') : octets.toString('base64url');

@@ -7,7 +7,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { AcmeAccounts, type Payload, problem } from './acme-accounts.ts';
-import { authorizationBody, judge, newOrder, type Order, orderBody, responseIn } from './acme-orders.ts';
+import { authorizationBody, newOrder, type Order, orderBody, responseIn, validator } from './acme-orders.ts';
 import { issuingServer } from './issuing-server.ts';
 
 const FROM = 'acme-challenge-2i211oi@ca.example';
@@ -101,7 +101,7 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
         return [200, authorizationBody(order, origin, id, FROM)];
       case 'challenge':
         order.told = true;
-        judge(order, joined);
+        validator(order, joined);
         return [200, { status: 'processing' }];
       case 'certificate':
         return [200, order.certificate, { 'content-type': 'application/pem-certificate-chain' }];
@@ -140,7 +140,7 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
       const order = orders.find(({ parts }) => parts[0] === token);
       if (!order || order.response !== null) throw new Error(`not asked for, or answered before: ${mail}`);
       order.response = response;
-      judge(order, joined);
+      validator(order, joined);
     },
     async close() {
       await new Promise((resolve) => server.close(resolve));

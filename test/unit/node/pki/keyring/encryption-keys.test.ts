@@ -38,12 +38,12 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
 it('never encrypts to a revoked certificate, whoever trusts it', async () => {
   const [imported, other] = [known('imported', 'trusted'), known('other', 'by-path')];
   const revoked = new Set<string>();
-  const judge = {
+  const validator = {
     isRevoked: async ({ facts }: KnownCertificate) => revoked.has(facts.sha256),
     mayEncrypt: async () => true,
   };
   const chosen = async (): Promise<string | null> => {
-    const { found } = await certificateFor(modelsWith([imported, other]), bob, judge, nowMs);
+    const { found } = await certificateFor(modelsWith([imported, other]), bob, validator, nowMs);
     return found && Buffer.from(found).toString();
   };
   assert.equal(await chosen(), 'imported');
@@ -52,7 +52,7 @@ it('never encrypts to a revoked certificate, whoever trusts it', async () => {
 });
 
 it('reports it as revoked by its CA, not as untrusted', async () => {
-  const judge = { isRevoked: async () => true, mayEncrypt: async () => false };
-  const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, judge, nowMs);
+  const validator = { isRevoked: async () => true, mayEncrypt: async () => false };
+  const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, validator, nowMs);
   assert.deepEqual(why, { code: 'unusable.revoked', params: { id: 'one' } });
 });

@@ -34,15 +34,15 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
     const models = new ReadModels();
     const [last, ...before] = recorded(...history).reverse();
     for (const event of before.reverse()) models.apply(event);
-    const judge = certificateValidator(
+    const validator = certificateValidator(
       models,
       validationHere(() => at),
       () => at,
     );
     const question = { certificate: bob.certificate.der, others: [below.certificate.der], atMs: at };
-    assert.equal((await judge.validateSigner(question)).problem, null);
+    assert.equal((await validator.validateSigner(question)).problem, null);
     models.apply(last!);
-    assert.equal((await judge.validateSigner(question)).problem, 'not-trusted');
+    assert.equal((await validator.validateSigner(question)).problem, 'not-trusted');
   });
 }
 
@@ -86,7 +86,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const clock = (): number => nowMs;
   let response: FetchResult;
   const fetchIssuers = issuerCache({ get: async () => response }, clock);
-  const judge = certificateValidator(
+  const validator = certificateValidator(
     models,
     { ...validationHere(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
     clock,
@@ -94,10 +94,10 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const chosenAfter = (end: FetchResult) => {
     response = end;
     nowMs += 301_000;
-    return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), judge, nowMs);
+    return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), validator, nowMs);
   };
   const signatureProblem = async () =>
-    (await judge.validateSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
+    (await validator.validateSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
   const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
   assert.deepEqual([busy.found, busy.unchecked?.why], [null, 'http://ca.example/issuing.cer: status 503']);
   assert.equal(await signatureProblem(), 'issuer-unavailable');
@@ -114,7 +114,7 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
   for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   let nowMs = at;
-  const judge = certificateValidator(
+  const validator = certificateValidator(
     models,
     {
       ...validationHere(() => nowMs),
@@ -127,7 +127,7 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
     },
     () => nowMs,
   );
-  assert.equal(await judge.isRevoked(listed), false);
+  assert.equal(await validator.isRevoked(listed), false);
   nowMs += 10_000;
-  assert.equal(await judge.isRevoked(listed), true);
+  assert.equal(await validator.isRevoked(listed), true);
 });

@@ -388,7 +388,7 @@ describe('mail client certificates in the directory', () => {
       const pendingImports: PendingKeys = new Map();
       const learn = certificateImporter({
         ...{ models, pendingImports, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
-        judge: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
+        validator: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
         ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
         feed: { reached: refresh },
