@@ -31,6 +31,7 @@ import { Logo } from '../components/logo.tsx';
 import { Notice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Caption } from '../components/text.tsx';
+import { toastError } from '../components/toast.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 
 const NAV_ITEMS = [
@@ -143,7 +144,10 @@ export function Shell({ children }: { children: ReactNode }) {
                     .join(', ')}
                 </Caption>
               </Box>
-              <SubtleButton leftSection={<IconLogout size={16} aria-hidden />} onClick={() => void signOut()}>
+              <SubtleButton
+                leftSection={<IconLogout size={16} aria-hidden />}
+                onClick={() => signOut().catch(toastError)}
+              >
                 {t('signOut')}
               </SubtleButton>
             </Group>

@@ -1,8 +1,10 @@
 /** Colour scheme and language. Both apply immediately and only to this browser. */
+
 import { NativeSelect, SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { LANGUAGES, type Language, setLanguage } from '../locale/languages.ts';
+import { toastError } from './toast.tsx';
 
 export function ColourSchemeSwitch() {
   const { t } = useTranslation();
@@ -35,7 +37,7 @@ export function LanguageSelect() {
       size="xs"
       aria-label={t('language')}
       value={i18n.language}
-      onChange={(event) => void setLanguage(event.currentTarget.value as Language)}
+      onChange={(event) => setLanguage(event.currentTarget.value as Language).catch(toastError)}
       data={Object.entries(LANGUAGES).map(([value, label]) => ({ value, label }))}
     />
   );

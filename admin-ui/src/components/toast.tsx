@@ -1,8 +1,11 @@
 /** Brief notifications in the corner of the page that report the outcome of an action. */
+
 import { Affix, Notification, Stack } from '@mantine/core';
 import { IconAlertTriangle, IconCheck } from '@tabler/icons-react';
+import i18next from 'i18next';
 import { useSyncExternalStore } from 'react';
 import { useTranslation } from 'react-i18next';
+import { errorText } from '../api/error-text.ts';
 
 const SHOWN_MS = 5_000;
 
@@ -28,6 +31,9 @@ export function toast(text: string, tone?: 'warn'): void {
   setToasts([...toasts, { id, text, isWarning: tone === 'warn' }]);
   if (tone !== 'warn') setTimeout(() => dismiss(id), SHOWN_MS);
 }
+
+/** Reports the failure of a control that has no room for an error notice. */
+export const toastError = (error: unknown): void => toast(errorText(error, i18next.t), 'warn');
 
 export function Toasts() {
   const { t } = useTranslation();

@@ -35,3 +35,10 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   assert.equal((await download).suggestedFilename(), 'import.csv');
   assert.deepEqual(stage.complaints, []);
 });
+
+it('reports a failed download of the report', async () => {
+  const { page } = stage;
+  await page.route('**/trpc/*imports.report*', (route) => route.abort());
+  await page.getByRole('button', { name: 'Download report' }).click();
+  await page.getByRole('alert').getByText('Cannot reach the gateway').waitFor();
+});

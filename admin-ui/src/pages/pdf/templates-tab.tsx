@@ -1,4 +1,5 @@
 /** The PDF template of each mail domain: form and preview. */
+
 import {
   Button,
   ColorInput,
@@ -24,6 +25,7 @@ import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { TemplateEditor } from '../../components/template-editor.tsx';
 import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
+import { toastError } from '../../components/toast.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
@@ -136,7 +138,7 @@ function LogoField({ logo, onChange }: LogoFieldProps) {
       {logo && (
         <img src={`data:${logo.type};base64,${logo.base64}`} alt={t('pdf.template.logo')} height={48} />
       )}
-      <FileButton accept="image/png,image/jpeg" onChange={(file) => void loadLogo(file)}>
+      <FileButton accept="image/png,image/jpeg" onChange={(file) => loadLogo(file).catch(toastError)}>
         {(props) => (
           <Button variant="default" {...props}>
             {t('pdf.template.chooseLogo')}

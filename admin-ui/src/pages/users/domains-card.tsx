@@ -148,12 +148,15 @@ function SettingSelect<Value extends string>({
 }: SettingSelectProps<Value>) {
   const save = useAction(onSave, { invalidates: [DOMAINS_KEY] });
   return (
-    <Select<string>
-      {...select}
-      aria-label={label}
-      disabled={readOnly || save.isPending}
-      onChange={(value) => save.mutate(value as Value)}
-    />
+    <>
+      <Select<string>
+        {...select}
+        aria-label={label}
+        disabled={readOnly || save.isPending}
+        onChange={(value) => save.mutate(value as Value)}
+      />
+      <ErrorNotice error={save.error} />
+    </>
   );
 }
 

@@ -1,4 +1,5 @@
 /** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
+
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api } from '../../../api/client.ts';
@@ -6,6 +7,7 @@ import { TextError } from '../../../api/error-text.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
+import { useAction } from '../../../components/use-action.ts';
 
 const PART_BYTES = 4 * 1024 * 1024;
 const POLL_MS = 1_000;
@@ -23,10 +25,12 @@ interface ImportRequest {
 export function useImportJob() {
   const [id, setId] = useState<string | null>(null);
   const [sent, setSent] = useState<number | null>(null);
+  const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
   const begin = useMutation({
     mutationFn: async ({ file, passwords, password, reason, look }: ImportRequest) => {
       const job = crypto.randomUUID();
       setId(null);
+      save.reset();
       for (let offset = 0; offset < file.size; ) {
         setSent(offset / file.size);
         const base64 = await fileAsBase64(new File([file.slice(offset, offset + PART_BYTES)], file.name));
@@ -58,11 +62,9 @@ export function useImportJob() {
     request: begin.variables,
     sent,
     state: query.data,
-    error: begin.error ?? query.error,
+    error: begin.error ?? query.error ?? save.error,
     isRunning: begin.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
-    save: (): void => {
-      if (id !== null) void api.imports.report.query({ id }).then(saveFile);
-    },
+    save: (): void => save.mutate(),
   };
 }
 
