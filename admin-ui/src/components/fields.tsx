@@ -2,21 +2,38 @@
 import {
   Checkbox,
   NativeSelect,
+  type NativeSelectProps,
   NumberInput,
   type NumberInputProps,
   Radio,
   Stack,
   Textarea,
   TextInput,
+  type TextInputProps,
 } from '@mantine/core';
 import { IconSearch } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 
-interface NumberFieldProps extends Omit<NumberInputProps, 'value' | 'onChange' | 'onBlur'> {
-  readonly value: number;
-  onChange(value: number): void;
+/** The props of a controlled input whose `onChange` receives the new value instead of an event. */
+export interface FieldProps<Value> {
+  readonly value: Value;
+  onChange(value: Value): void;
 }
+
+type TextFieldProps = FieldProps<string> & Omit<TextInputProps, 'value' | 'onChange'>;
+
+export function TextField({ onChange, ...props }: TextFieldProps) {
+  return <TextInput {...props} onChange={({ currentTarget }) => onChange(currentTarget.value)} />;
+}
+
+type SelectFieldProps<Value> = FieldProps<Value> & Omit<NativeSelectProps, 'value' | 'onChange'>;
+
+export function SelectField<Value extends string>({ onChange, ...props }: SelectFieldProps<Value>) {
+  return <NativeSelect {...props} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)} />;
+}
+
+type NumberFieldProps = FieldProps<number> & Omit<NumberInputProps, 'value' | 'onChange' | 'onBlur'>;
 
 /** A required number. The field may be empty while the user is typing, but `onChange` only ever receives a number. */
 export function NumberField({ value, onChange, ...props }: NumberFieldProps) {
@@ -34,13 +51,11 @@ export function NumberField({ value, onChange, ...props }: NumberFieldProps) {
   );
 }
 
-interface RadioGroupFieldProps<V extends string> {
+interface RadioGroupFieldProps<V extends string> extends FieldProps<V> {
   readonly label: string;
   readonly description?: string;
-  readonly value: V;
   /** Labels by value, in display order. */
   readonly choices: Readonly<Record<V, string>>;
-  onChange(value: V): void;
 }
 
 export function RadioGroupField<V extends string>({ choices, onChange, ...group }: RadioGroupFieldProps<V>) {
@@ -55,26 +70,9 @@ export function RadioGroupField<V extends string>({ choices, onChange, ...group 
   );
 }
 
-interface SearchFieldProps {
-  readonly value: string;
-  readonly placeholder: string;
-  /** The CSS `flex` value of the field. */
-  readonly flex?: string;
-  onChange(value: string): void;
-}
-
-export function SearchField({ value, placeholder, flex, onChange }: SearchFieldProps) {
+export function SearchField(props: TextFieldProps) {
   const { t } = useTranslation();
-  return (
-    <TextInput
-      {...(flex === undefined ? {} : { flex })}
-      leftSection={<IconSearch size={16} aria-hidden />}
-      label={t('search')}
-      placeholder={placeholder}
-      value={value}
-      onChange={(event) => onChange(event.currentTarget.value)}
-    />
-  );
+  return <TextField leftSection={<IconSearch size={16} aria-hidden />} label={t('search')} {...props} />;
 }
 
 interface SortSelectProps {
@@ -96,12 +94,12 @@ export function SortSelect({ columns, value, onChange }: SortSelectProps) {
         ],
   );
   return (
-    <NativeSelect
+    <SelectField
       flex="1 1 140px"
       label={t('list.order')}
       data={[{ value: '', label: t('list.usualOrder') }, ...orders]}
       value={value}
-      onChange={(event) => onChange(event.currentTarget.value)}
+      onChange={onChange}
     />
   );
 }
@@ -109,22 +107,16 @@ export function SortSelect({ columns, value, onChange }: SortSelectProps) {
 const TEXT_CHARS_MAX = 300; // The server's limit.
 
 /** The operator's note to the sender of a queued message that is being bounced. */
-export function BounceTextField({ value, onChange }: { value: string; onChange(text: string): void }) {
+export function BounceTextField(props: FieldProps<string>) {
   const { t } = useTranslation();
   return (
-    <TextInput
+    <TextField
       label={t('queue.words')}
       description={t('queue.wordsHelp')}
-      value={value}
-      onChange={(event) => onChange(event.currentTarget.value)}
       maxLength={TEXT_CHARS_MAX}
+      {...props}
     />
   );
-}
-
-interface FieldProps<V> {
-  readonly value: V;
-  onChange(value: V): void;
 }
 
 /** The STARTTLS switch for a key server or directory connection. */

@@ -1,6 +1,13 @@
 /** Dialogs that submit a form. They own the buttons, the pending state and the error message. */
 import { Button, Group, Textarea, TextInput } from '@mantine/core';
-import type { FormEvent, KeyboardEvent, ReactNode } from 'react';
+import {
+  cloneElement,
+  type FormEvent,
+  type KeyboardEvent,
+  type ReactElement,
+  type ReactNode,
+  useState,
+} from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { Dialog } from './dialog.tsx';
@@ -137,5 +144,20 @@ export function ReasonDialog({ needed = true, word, onConfirm, children, ...prop
         />
       )}
     </FormDialog>
+  );
+}
+
+interface ReasonButtonProps extends Omit<ReasonDialogProps, 'opened' | 'onClose'> {
+  readonly button: ReactElement<{ onClick(): void }>;
+}
+
+/** A button that opens its own `ReasonDialog`. The button must stay on the page while the action runs. */
+export function ReasonButton({ button, ...dialog }: ReasonButtonProps) {
+  const [opened, setOpened] = useState(false);
+  return (
+    <>
+      {cloneElement(button, { onClick: () => setOpened(true) })}
+      <ReasonDialog {...dialog} opened={opened} onClose={() => setOpened(false)} />
+    </>
   );
 }

@@ -1,5 +1,5 @@
 /** Lists with search, sorting, paging and export: `RowList` works in the browser, `PagedList` on the server. */
-import { Box, Group, NativeSelect, Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -7,7 +7,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ExportButton } from './export-button.tsx';
 import { fetchAllPages } from './fetch-pages.ts';
-import { SearchField, SortSelect } from './fields.tsx';
+import { SearchField, SelectField, SortSelect } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, type ListView, textOf } from './list-view.ts';
 import { Pager } from './pager.tsx';
@@ -38,7 +38,7 @@ interface RowListProps<Row> {
  */
 export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: RowListProps<Row>) {
   const { t } = useTranslation();
-  const [selectedView, setChosen] = useState(DEFAULT_VIEW);
+  const [selectedView, setView] = useState(DEFAULT_VIEW);
   const [requestedPage, setPage] = useState(0);
   if (rows.length === 0) return empty;
   if (rows.length === 1) return rows.map(renderRow);
@@ -47,7 +47,7 @@ export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: Row
   const matching = applyView(rows, columns, view);
   const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
   const onView = (change: Partial<ListView>): void => {
-    setChosen({ ...view, ...change });
+    setView({ ...view, ...change });
     setPage(0);
   };
   return (
@@ -60,11 +60,7 @@ export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: Row
         </EmptyState>
       )}
       <Group className="sg-row" py={6} gap="sm" justify="flex-end">
-        {isLong && (
-          <Box flex={1}>
-            <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />
-          </Box>
-        )}
+        {isLong && <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />}
         <ExportButton
           name={name}
           columns={columns}
@@ -73,6 +69,21 @@ export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: Row
       </Group>
       {cut && <Caption className="sg-row">{cut}</Caption>}
     </>
+  );
+}
+
+interface ListCardProps<Row> extends Omit<RowListProps<Row>, 'name'> {
+  readonly title?: string;
+  /** Defaults to the title. */
+  readonly name?: string;
+}
+
+/** A `RowList` on a surface of its own. */
+export function ListCard<Row>({ title, name = title ?? '', ...list }: ListCardProps<Row>) {
+  return (
+    <Surface title={title} flush>
+      <RowList name={name} {...list} />
+    </Surface>
   );
 }
 
@@ -102,13 +113,13 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
       {columns
         .filter((column) => column.filter)
         .map((column) => (
-          <NativeSelect
+          <SelectField
             key={column.label}
             flex="1 1 140px"
             label={column.label}
             data={[{ value: '', label: t('list.all') }, ...valuesOf(column)]}
             value={view.filters[column.label] ?? ''}
-            onChange={(event) => filter(column.label, event.currentTarget.value)}
+            onChange={(choice) => filter(column.label, choice)}
           />
         ))}
       <SortSelect
@@ -189,9 +200,7 @@ export function PagedList<Row>(props: PagedListProps<Row>) {
                 ))}
             </Surface>
             <Group gap="sm">
-              <Box flex={1}>
-                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
-              </Box>
+              <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
               {total > 0 && (
                 <ExportButton
                   name={props.title}

@@ -1,5 +1,5 @@
 /** Controls for moving through a long list. */
-import { Group, Pagination } from '@mantine/core';
+import { Box, Group, Pagination } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { Hint } from './text.tsx';
@@ -16,18 +16,20 @@ export function Pager({ page, total, pageRows, onPage }: PagerProps) {
   const { t } = useTranslation();
   const pages = Math.ceil(total / pageRows);
   return (
-    <Group justify="space-between" gap="sm">
-      <Hint aria-live="polite">{t('pager.total', { count: total })}</Hint>
-      {pages > 1 && (
-        <Pagination
-          size="sm"
-          total={pages}
-          value={page + 1}
-          onChange={(value) => onPage(value - 1)}
-          getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
-        />
-      )}
-    </Group>
+    <Box flex={1}>
+      <Group justify="space-between" gap="sm">
+        <Hint aria-live="polite">{t('pager.total', { count: total })}</Hint>
+        {pages > 1 && (
+          <Pagination
+            size="sm"
+            total={pages}
+            value={page + 1}
+            onChange={(value) => onPage(value - 1)}
+            getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
+          />
+        )}
+      </Group>
+    </Box>
   );
 }
 

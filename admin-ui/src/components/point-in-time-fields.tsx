@@ -1,7 +1,9 @@
 /** Inputs for a moment, as either a date and time or a log position. The one edited last applies. */
-import { Group, TextInput } from '@mantine/core';
+
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { TextField } from './fields.tsx';
 
 const MINUTE_MS = 60_000;
 
@@ -32,19 +34,19 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
   };
   return (
     <Group gap="sm" align="flex-end" role="group" aria-label={label}>
-      <TextInput
+      <TextField
         flex="2 1 190px"
         type="datetime-local"
         label={label}
         value={typed.time}
-        onChange={(event) => update(event.currentTarget.value, '')}
+        onChange={(input) => update(input, '')}
       />
-      <TextInput
+      <TextField
         flex="1 1 110px"
         inputMode="numeric"
         label={t('past.orPosition')}
         value={typed.position}
-        onChange={(event) => update('', event.currentTarget.value.replace(/\D/g, ''))}
+        onChange={(input) => update('', input.replace(/\D/g, ''))}
       />
     </Group>
   );

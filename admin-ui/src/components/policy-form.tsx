@@ -4,10 +4,10 @@
  */
 import { Button, Group, Stack } from '@mantine/core';
 import type { QueryKey } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
-import { ReasonDialog } from './form-dialog.tsx';
+import { ReasonButton } from './form-dialog.tsx';
 import { type Form, useForm } from './use-form.ts';
 
 interface PolicyFormProps<Policy extends object> {
@@ -27,7 +27,6 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
   const { policy, readOnly, action } = props;
   const { t } = useTranslation();
   const form = useForm(policy);
-  const [saving, setSaving] = useState(false);
   const changed = JSON.stringify(form.values) !== JSON.stringify(policy);
   return (
     <fieldset disabled={readOnly} className="sg-fieldset">
@@ -35,24 +34,20 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
         {props.children(form)}
         {!readOnly && (
           <Group>
-            <Button disabled={!changed} onClick={() => setSaving(true)}>
-              {action}
-            </Button>
+            <ReasonButton
+              button={<Button disabled={!changed}>{action}</Button>}
+              title={action}
+              explanation={props.explanation}
+              onConfirm={(reason) => props.onSave(form.values, reason)}
+              success={props.saved}
+              invalidates={[props.queryKey]}
+            />
             <SecondaryButton disabled={!changed} onClick={form.reset}>
               {t('cancel')}
             </SecondaryButton>
           </Group>
         )}
       </Stack>
-      <ReasonDialog
-        opened={saving}
-        title={action}
-        explanation={props.explanation}
-        onClose={() => setSaving(false)}
-        onConfirm={(reason) => props.onSave(form.values, reason)}
-        success={props.saved}
-        invalidates={[props.queryKey]}
-      />
     </fieldset>
   );
 }

@@ -1,14 +1,17 @@
 /** Selects a mail domain and shows the form for editing its template. */
-import { NativeSelect } from '@mantine/core';
+
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import type { MailLanguage } from '../api/types.ts';
+import { type FieldProps, SelectField } from './fields.tsx';
 import { Surface } from './layout.tsx';
 import { QueryResult } from './query-result.tsx';
 
 const ALL = '*';
+
+export const MAIL_LANGUAGES: readonly MailLanguage[] = ['en', 'de', 'nl', 'fr'];
 
 interface TemplateEditorProps<Template> {
   readonly title: string;
@@ -40,11 +43,11 @@ export function TemplateEditor<Template>({ title, queryKey, load, form }: Templa
         const language = domains.find((row) => row.domain === domain)?.language ?? null;
         return (
           <Surface title={title}>
-            <NativeSelect
+            <SelectField
               label={t('pdf.template.domain')}
               mb="md"
               value={domain}
-              onChange={(event) => setDomain(event.currentTarget.value)}
+              onChange={setDomain}
               data={known.map((name) => ({
                 value: name,
                 label: name === ALL ? t('pdf.template.all') : name,
@@ -56,4 +59,10 @@ export function TemplateEditor<Template>({ title, queryKey, load, form }: Templa
       }}
     </QueryResult>
   );
+}
+
+export function TemplateLanguageSelect(props: FieldProps<MailLanguage>) {
+  const { t } = useTranslation();
+  const languages = MAIL_LANGUAGES.map((value) => ({ value, label: t(`pdf.language.${value}`) }));
+  return <SelectField label={t('pdf.template.language')} data={languages} {...props} />;
 }

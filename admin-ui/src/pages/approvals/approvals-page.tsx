@@ -11,9 +11,9 @@ import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyState, PageHeader } from '../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../components/links.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { ApprovalPolicyCard } from './approval-policy-card.tsx';
@@ -21,16 +21,21 @@ import { ApprovalPolicyCard } from './approval-policy-card.tsx';
 const REFRESH_MS = 10_000; // The requester waits on this page for the approver.
 const PAST_ROWS = 50; // The server's limit.
 
+const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
+
 export function ApprovalsPage() {
   const { t } = useTranslation();
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
   const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
-  const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
-  const list = (name: string, rows: readonly ApprovalRow[], isTruncated = false) => (
-    <RowList
-      name={name}
-      rows={rows}
-      cut={isTruncated && t('list.onlyLast')}
+
+  const empty = (
+    <EmptyState icon={<IconUsers />} title={t('approvals.none.title')}>
+      {t('approvals.none.text')}
+    </EmptyState>
+  );
+  const list = (title: string, rows: readonly ApprovalRow[], cut: string | false = false) => (
+    <ListCard
+      {...{ title, rows, cut, empty }}
       columns={[
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
         { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },
@@ -42,32 +47,22 @@ export function ApprovalsPage() {
       renderRow={(row) => <ApprovalItem key={row.id} row={row} onDecide={setDeciding} />}
     />
   );
+
   return (
     <>
       <PageHeader title={t('approvals.title')} lead={t('approvals.lead')} />
       <QueryResult query={query}>
-        {(rows) => (
-          <Stack gap="lg">
-            <Surface title={t('approvals.open')} flush>
+        {(rows) => {
+          const past = rows.filter((row) => !isOpen(row));
+          return (
+            <Stack gap="lg">
               {list(t('approvals.open'), rows.filter(isOpen))}
-              {!rows.some(isOpen) && (
-                <EmptyState icon={<IconUsers />} title={t('approvals.none.title')}>
-                  {t('approvals.none.text')}
-                </EmptyState>
-              )}
-            </Surface>
-            <ApprovalPolicyCard />
-            {rows.some((row) => !isOpen(row)) && (
-              <Surface title={t('approvals.past')} flush>
-                {list(
-                  t('approvals.past'),
-                  rows.filter((row) => !isOpen(row)),
-                  rows.filter((row) => !isOpen(row)).length >= PAST_ROWS,
-                )}
-              </Surface>
-            )}
-          </Stack>
-        )}
+              <ApprovalPolicyCard />
+              {past.length > 0 &&
+                list(t('approvals.past'), past, past.length >= PAST_ROWS && t('list.onlyLast'))}
+            </Stack>
+          );
+        }}
       </QueryResult>
       <DecideDialog deciding={deciding} onClose={() => setDeciding(null)} />
     </>
@@ -121,8 +116,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
   const { t } = useTranslation();
   const can = useCan();
   const { decision, state } = row;
-  const isOpen = state === 'waiting' || state === 'approved';
-  const canDecide = isOpen && can('approvals.decide');
+  const canDecide = isOpen(row) && can('approvals.decide');
   return (
     <div className="sg-row">
       <Group justify="space-between" align="flex-start" gap="sm">
@@ -157,7 +151,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
             : “{decision.reason}”
           </LongText>
         )}
-        {isOpen && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
+        {isOpen(row) && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
       </Stack>
       {state === 'approved' && row.isOwn && <BodyText mt="xs">{t('approvals.yourTurn')}</BodyText>}
       {canDecide && (row.mayApprove || row.isOwn) && (

@@ -4,7 +4,7 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { useEffect, useState } from 'react';
+import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
@@ -12,7 +12,7 @@ import { SecondaryButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
 import { fetchByCursor } from '../../components/fetch-pages.ts';
 import { SearchField } from '../../components/fields.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { ReasonButton } from '../../components/form-dialog.tsx';
 import { Card, EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { MoreButton } from '../../components/pager.tsx';
@@ -134,23 +134,20 @@ async function download(reason: string): Promise<void> {
 function LogExportCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const [confirming, setConfirming] = useState(false);
   if (!can('logExport.begin')) return null;
   return (
     <Card title={t('logExport.title')}>
       <Hint>{t('logExport.text')}</Hint>
       <Group>
-        <SecondaryButton onClick={() => setConfirming(true)}>{t('logExport.action')}</SecondaryButton>
+        <ReasonButton
+          button={<SecondaryButton>{t('logExport.action')}</SecondaryButton>}
+          title={t('logExport.action')}
+          explanation={t('logExport.ask')}
+          action={t('logExport.download')}
+          needed={false}
+          onConfirm={download}
+        />
       </Group>
-      <ReasonDialog
-        opened={confirming}
-        title={t('logExport.action')}
-        explanation={t('logExport.ask')}
-        action={t('logExport.download')}
-        needed={false}
-        onClose={() => setConfirming(false)}
-        onConfirm={download}
-      />
     </Card>
   );
 }

@@ -8,9 +8,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { urlAt } from '../../api/past.ts';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyState, PageHeader } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
-import { RowList } from '../../components/lists.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { PointInTimeFields } from '../../components/point-in-time-fields.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -130,19 +130,17 @@ function Differences({ result: { from, to, events, total, rows } }: { result: Di
       {total > rows.length && (
         <Notice tone="warn">{t('past.difference.more', { shown: rows.length, total })}</Notice>
       )}
-      <Surface flush>
-        <RowList
-          name={t('past.difference.title')}
-          rows={rows}
-          columns={columns}
-          renderRow={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
-          empty={
-            <EmptyState icon={<IconHistory />} title={t('past.difference.none.title')}>
-              {t('past.difference.none.text')}
-            </EmptyState>
-          }
-        />
-      </Surface>
+      <ListCard
+        name={t('past.difference.title')}
+        rows={rows}
+        columns={columns}
+        renderRow={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
+        empty={
+          <EmptyState icon={<IconHistory />} title={t('past.difference.none.title')}>
+            {t('past.difference.none.text')}
+          </EmptyState>
+        }
+      />
     </>
   );
 }

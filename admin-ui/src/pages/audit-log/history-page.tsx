@@ -8,9 +8,9 @@ import { api } from '../../api/client.ts';
 import type { HistorySubject } from '../../auth/history-link.tsx';
 import { useSession } from '../../auth/use-session.ts';
 import { InlineForm } from '../../components/forms.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyState, PageHeader } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
@@ -90,27 +90,25 @@ function History({ subject }: { subject: HistorySubject }) {
     <QueryResult query={query}>
       {(rows) => (
         <>
-          <Surface flush>
-            <RowList
-              name={t('past.history.title')}
-              rows={rows.toReversed()}
-              columns={eventColumns<(typeof rows)[number]>(t)}
-              renderRow={({ rule, ...row }) => (
-                <EventItem
-                  key={row.position}
-                  row={row}
-                  title={rule && t(`past.history.rule.${rule.kind}`, { place: rule.place })}
-                >
-                  {rule && rule.kind !== 'moved' && <DraftDiff before={rule.before} after={rule.after} />}
-                </EventItem>
-              )}
-              empty={
-                <EmptyState icon={<IconHistory />} title={t('past.history.none.title')}>
-                  {t('past.history.none.text')}
-                </EmptyState>
-              }
-            />
-          </Surface>
+          <ListCard
+            name={t('past.history.title')}
+            rows={rows.toReversed()}
+            columns={eventColumns<(typeof rows)[number]>(t)}
+            renderRow={({ rule, ...row }) => (
+              <EventItem
+                key={row.position}
+                row={row}
+                title={rule && t(`past.history.rule.${rule.kind}`, { place: rule.place })}
+              >
+                {rule && rule.kind !== 'moved' && <DraftDiff before={rule.before} after={rule.after} />}
+              </EventItem>
+            )}
+            empty={
+              <EmptyState icon={<IconHistory />} title={t('past.history.none.title')}>
+                {t('past.history.none.text')}
+              </EmptyState>
+            }
+          />
           {subject.of === 'operator' && (
             <BodyText>
               <TextLink to="/log" search={{ actor: `operator/${subject.id}` }}>

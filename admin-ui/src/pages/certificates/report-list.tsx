@@ -25,30 +25,28 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
     <section aria-live="polite">
       <ItemTitle>{fileName}</ItemTitle>
       <Stack gap={6} mt={4}>
-        {report.entries.map((entry, index) => {
-          return (
-            // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
-            <Group key={index} justify="space-between" align="flex-start" wrap="nowrap">
-              <div style={{ minWidth: 0 }}>
-                <LongText>
-                  {t(`imported.${entry.what}`)}:{' '}
-                  {entry.id === null || entry.outcome === 'new' ? (
-                    entry.name
-                  ) : (
-                    <TextLink onClick={onLeave} {...certificateLink(entry.id)}>
-                      {entry.name}
-                    </TextLink>
-                  )}
-                </LongText>
-                {entry.about && <EntryDetails about={entry.about} />}
-                {entry.note !== '' && <Caption long>{entry.note}</Caption>}
-              </div>
-              <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
-                {t(`importOutcome.${entry.outcome}`)}
-              </StatusBadge>
-            </Group>
-          );
-        })}
+        {report.entries.map((entry, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
+          <Group key={index} justify="space-between" align="flex-start" wrap="nowrap">
+            <div style={{ minWidth: 0 }}>
+              <LongText>
+                {t(`imported.${entry.what}`)}:{' '}
+                {entry.id === null || entry.outcome === 'new' ? (
+                  entry.name
+                ) : (
+                  <TextLink onClick={onLeave} {...certificateLink(entry.id)}>
+                    {entry.name}
+                  </TextLink>
+                )}
+              </LongText>
+              {entry.about && <EntryDetails about={entry.about} />}
+              {entry.note !== '' && <Caption long>{entry.note}</Caption>}
+            </div>
+            <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
+              {t(`importOutcome.${entry.outcome}`)}
+            </StatusBadge>
+          </Group>
+        ))}
       </Stack>
     </section>
   );

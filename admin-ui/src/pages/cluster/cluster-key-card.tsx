@@ -1,14 +1,13 @@
 /** Shows where the cluster key is stored and what is missing before it can move to HSMs, and starts the move. */
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { MasterKeyStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { ReasonButton } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
@@ -90,18 +89,15 @@ function Command({ text }: { text: string }) {
 function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKeyStatus['missing'] }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [opened, setOpened] = useState(false);
   const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';
   if (!can('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
   return (
     <Group>
-      <SecondaryButton onClick={() => setOpened(true)}>{t(`${texts}.action`)}</SecondaryButton>
-      <ReasonDialog
-        opened={opened}
+      <ReasonButton
+        button={<SecondaryButton>{t(`${texts}.action`)}</SecondaryButton>}
         title={t(`${texts}.title`)}
         explanation={t(`${texts}.text`)}
         action={t(`${texts}.action`)}
-        onClose={() => setOpened(false)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
         onDone={() => invalidate(['master-key'])}
       />

@@ -10,7 +10,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { formatNumber } from '../../components/format.tsx';
 import { Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
@@ -53,35 +53,33 @@ export function Members({ status, onOpen }: MembersProps) {
         />
       )}
       <StatusNotices status={status} nameOf={nameOf} />
-      <Surface title={t('cluster.members')} flush>
-        <RowList
-          name={t('cluster.members')}
-          rows={members}
-          columns={[
-            { label: t('list.name'), value: (row) => row.name },
-            { label: t('list.id'), value: (row) => row.node },
-            { label: t('list.site'), value: (row) => row.site, filter: true },
-          ]}
-          renderRow={(member) => {
-            const { node, isSelf } = member;
-            const canRemove = members.length > 1;
-            const canReplace = canRemove && !isSelf && writable && replacement === null;
-            const isGateway = (one: typeof member): boolean => one.role !== 'witness';
-            const canDrain =
-              isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
-            return (
-              <MemberItem
-                key={node}
-                member={member}
-                members={members}
-                onDrain={canDrain ? opener('cluster.drain', { kind: 'drain', node }) : null}
-                onRemove={canRemove ? opener('cluster.remove', { kind: 'remove', node }) : null}
-                onReplace={canReplace ? opener('cluster.replace', { kind: 'replace', node }) : null}
-              />
-            );
-          }}
-        />
-      </Surface>
+      <ListCard
+        title={t('cluster.members')}
+        rows={members}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name },
+          { label: t('list.id'), value: (row) => row.node },
+          { label: t('list.site'), value: (row) => row.site, filter: true },
+        ]}
+        renderRow={(member) => {
+          const { node, isSelf } = member;
+          const canRemove = members.length > 1;
+          const canReplace = canRemove && !isSelf && writable && replacement === null;
+          const isGateway = (one: typeof member): boolean => one.role !== 'witness';
+          const canDrain =
+            isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
+          return (
+            <MemberItem
+              key={node}
+              member={member}
+              members={members}
+              onDrain={canDrain ? opener('cluster.drain', { kind: 'drain', node }) : null}
+              onRemove={canRemove ? opener('cluster.remove', { kind: 'remove', node }) : null}
+              onReplace={canReplace ? opener('cluster.replace', { kind: 'replace', node }) : null}
+            />
+          );
+        }}
+      />
       <CopiesCard />
       <ClusterFacts status={status} />
     </Stack>

@@ -1,5 +1,6 @@
 /** The gateways' versions and the rolling upgrade: its progress, why it has stopped, and buttons to resume or cancel it. */
-import { Button, Checkbox, Group, Stack, TextInput } from '@mantine/core';
+
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -8,6 +9,7 @@ import { api } from '../../api/client.ts';
 import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { TextField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
@@ -141,11 +143,11 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
       onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
       invalidates={[['cluster']]}
     >
-      <TextInput
+      <TextField
         label={t('upgrade.version')}
         description={newest.data && (offers ? t('upgrade.offers', { offers }) : t('upgrade.noOffer'))}
         value={typed ?? version}
-        onChange={(event) => setTyped(event.currentTarget.value)}
+        onChange={setTyped}
         autoComplete="off"
         required
       />

@@ -1,6 +1,8 @@
 /** The message list's filters other than search text and state. Each is kept in the URL. */
-import { Group, Select, TextInput } from '@mantine/core';
+
+import { Group, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { TextField } from '../../components/fields.tsx';
 
 const LEFT_AS = [
   'smime',
@@ -46,20 +48,20 @@ interface MessageFilterFieldsProps {
 export function MessageFilterFields({ filters, change }: MessageFilterFieldsProps) {
   const { t } = useTranslation();
   const field = (name: 'from' | 'to' | 'rule' | 'server', label: string) => (
-    <TextInput
+    <TextField
       flex="1 1 180px"
       label={label}
       value={filters[name] ?? ''}
-      onChange={(event) => change({ [name]: event.currentTarget.value })}
+      onChange={(input) => change({ [name]: input })}
     />
   );
   const time = (name: 'since' | 'until') => (
-    <TextInput
+    <TextField
       flex="1 1 200px"
       type="datetime-local"
       label={t(`mailFilter.${name}`)}
       value={filters[name] ?? ''}
-      onChange={(event) => change({ [name]: event.currentTarget.value })}
+      onChange={(input) => change({ [name]: input })}
     />
   );
   return (

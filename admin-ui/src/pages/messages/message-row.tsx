@@ -61,6 +61,16 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
     : protections.map((protection) => t(`protection.${protection}`, protection));
 }
 
+/** For example, “deleted by olga: sent by accident”. `act` is the translated name of the action. */
+export function describeManualAction(
+  act: string,
+  { by, reason }: Record<'by' | 'reason', string>,
+  t: TFunction,
+): string {
+  const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
+  return t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act, name, reason });
+}
+
 interface SilentNoticeProps {
   /** If a gateway is listed twice, the last entry wins. */
   readonly silent: MessagePage['silent'];

@@ -1,5 +1,5 @@
 /** Message tracking: searches processed messages by sender, recipient and id. */
-import { Box, Group, SegmentedControl, Stack } from '@mantine/core';
+import { Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMail } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
@@ -171,14 +171,12 @@ export function MessagesPage() {
         {rows.length > 0 && (
           <Group gap="sm" justify="flex-end">
             {isSorted && (
-              <Box flex={1}>
-                <Pager
-                  page={page}
-                  total={rows.length}
-                  pageRows={PAGE_ROWS}
-                  onPage={(to) => setPaging({ searchKey, page: to })}
-                />
-              </Box>
+              <Pager
+                page={page}
+                total={rows.length}
+                pageRows={PAGE_ROWS}
+                onPage={(to) => setPaging({ searchKey, page: to })}
+              />
             )}
             <ExportMessages
               key={searchKey}

@@ -15,6 +15,7 @@ import {
   type Tone,
 } from '../../components/text.tsx';
 import { reasonText } from '../../locale/reasons.ts';
+import { describeManualAction } from './message-row.tsx';
 import { QueuedActions } from './queued-actions.tsx';
 import { Summary } from './summary.tsx';
 import { WebmailStatus } from './webmail-status.tsx';
@@ -76,13 +77,12 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
   if (attempts.length === 0) return <StatusBadge tone="calm">{t('mail.waits')}</StatusBadge>;
   return attempts.map((attempt) =>
     attempt.by !== '' ? (
-      <ManualActions
-        key={attempt.atMs}
-        atMs={attempt.atMs}
-        action={t(`attempt.${attempt.outcome}`)}
-        by={attempt.by}
-        reason={attempt.reason}
-      />
+      <LongText key={attempt.atMs}>
+        {describeManualAction(t(`attempt.${attempt.outcome}`), attempt, t)}{' '}
+        <Text span size="xs" c="dimmed">
+          {formatDateTime(attempt.atMs)}
+        </Text>
+      </LongText>
     ) : (
       <div key={attempt.atMs}>
         <Group gap="xs">
@@ -95,28 +95,6 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
         <MonoText>{attempt.answer}</MonoText>
       </div>
     ),
-  );
-}
-
-interface ManualActionsProps {
-  readonly atMs: number;
-  /** The translated name of the action. */
-  readonly action: string;
-  readonly by: string;
-  readonly reason: string;
-}
-
-/** For example, “deleted by olga: sent by accident”. */
-function ManualActions({ atMs, action, by, reason }: ManualActionsProps) {
-  const { t } = useTranslation();
-  const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
-  return (
-    <LongText>
-      {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: action, name, reason })}{' '}
-      <Text span size="xs" c="dimmed">
-        {formatDateTime(atMs)}
-      </Text>
-    </LongText>
   );
 }
 
@@ -133,7 +111,7 @@ function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }
       <StatusBadge tone={last ? ATTEMPT_TONES[last] : 'calm'}>
         {t(last ? `attempt.${last}` : 'mail.waits')}
       </StatusBadge>
-      <QueuedActions queueId={copy.queueId} last={copy.attempts.at(-1)?.outcome} />
+      <QueuedActions queueId={copy.queueId} last={last} />
     </div>
   );
 }

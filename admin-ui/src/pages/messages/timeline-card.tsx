@@ -1,9 +1,11 @@
 /** The events of a message in order, with the time between them. */
+
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
 import { formatDateTime, formatDuration } from '../../components/format.tsx';
 import { Surface } from '../../components/layout.tsx';
 import { Caption, LongText, MonoText, StatusBadge, type Tone } from '../../components/text.tsx';
+import { describeManualAction } from './message-row.tsx';
 
 type Moment = MessageTrace['timeline'][number];
 
@@ -32,11 +34,9 @@ export function TimelineCard({ mail }: { mail: MessageTrace }) {
 
 function TimelineItem({ moment }: { moment: Moment }) {
   const { t } = useTranslation();
-  const { what, atMs, afterMs, recipients, host, answer, by, reason } = moment;
-  const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
+  const { what, atMs, afterMs, recipients, host, answer, by } = moment;
   const label = t(`moment.${what}`);
-  const title =
-    by === '' ? label : t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: label, name, reason });
+  const title = by === '' ? label : describeManualAction(label, moment, t);
   const detail = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
   return (
     <li>

@@ -12,8 +12,8 @@ import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { SubtleButton } from '../../components/buttons.tsx';
-import { PageHeader, Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { PageHeader } from '../../components/layout.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialogs.tsx';
@@ -44,29 +44,27 @@ export function OperatorsPage() {
       <OperatorTabs />
       <QueryResult query={query}>
         {(operators) => (
-          <Surface flush>
-            <RowList
-              name={t('operators.title')}
-              rows={operators}
-              columns={[
-                { label: t('operators.id'), value: (one) => one.id },
-                { label: t('list.name'), value: (one) => one.name },
-                { label: t('operators.roles'), value: (one) => rolesText(one, t), filter: true },
-                {
-                  label: t('list.state'),
-                  value: (one) => t(one.enabled ? 'operators.enabled' : 'operators.disabled'),
-                  filter: true,
-                },
-              ]}
-              renderRow={(operator) => (
-                <OperatorItem
-                  key={operator.id}
-                  operator={operator}
-                  onChange={can('operators.setRoles') ? setChange : null}
-                />
-              )}
-            />
-          </Surface>
+          <ListCard
+            name={t('operators.title')}
+            rows={operators}
+            columns={[
+              { label: t('operators.id'), value: (one) => one.id },
+              { label: t('list.name'), value: (one) => one.name },
+              { label: t('operators.roles'), value: (one) => rolesText(one, t), filter: true },
+              {
+                label: t('list.state'),
+                value: (one) => t(one.enabled ? 'operators.enabled' : 'operators.disabled'),
+                filter: true,
+              },
+            ]}
+            renderRow={(operator) => (
+              <OperatorItem
+                key={operator.id}
+                operator={operator}
+                onChange={can('operators.setRoles') ? setChange : null}
+              />
+            )}
+          />
         )}
       </QueryResult>
       <CreateOperatorDialog opened={creating} onClose={() => setCreating(false)} />

@@ -8,8 +8,8 @@ import { organisationsQuery } from '../../api/queries.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PageHeader, Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { PageHeader } from '../../components/layout.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { organisationName } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -77,19 +77,17 @@ export function OrganisationsPage() {
       <OperatorTabs />
       <QueryResult query={query}>
         {(rows) => (
-          <Surface flush>
-            <RowList
-              name={title}
-              rows={rows}
-              columns={[
-                { label: t('list.name'), value: (row) => row.name },
-                { label: t('domains.title'), value: (row) => row.domains.join(', ') },
-                { label: t('rules.title'), value: rulesText, filter: true },
-                { label: t('operators.title'), value: (row) => row.operators.join(', ') },
-              ]}
-              renderRow={renderRow}
-            />
-          </Surface>
+          <ListCard
+            name={title}
+            rows={rows}
+            columns={[
+              { label: t('list.name'), value: (row) => row.name },
+              { label: t('domains.title'), value: (row) => row.domains.join(', ') },
+              { label: t('rules.title'), value: rulesText, filter: true },
+              { label: t('operators.title'), value: (row) => row.operators.join(', ') },
+            ]}
+            renderRow={renderRow}
+          />
         )}
       </QueryResult>
       {step && <StepDialog step={step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}

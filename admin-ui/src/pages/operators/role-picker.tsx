@@ -1,7 +1,9 @@
 /** Selects among the built-in and custom roles, showing each one's permissions. */
+
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import type { FieldProps } from '../../components/fields.tsx';
 import { permissionText, ROLES, rolesQuery } from './roles.ts';
 
 /** Splits role names into built-in and custom ones, as the API expects. */
@@ -10,13 +12,7 @@ export const splitRoles = (names: readonly string[]) => ({
   ownRoles: names.filter((name) => !ROLES.some((role) => role === name)),
 });
 
-export function RolePicker({
-  value,
-  onChange,
-}: {
-  value: readonly string[];
-  onChange(roles: string[]): void;
-}) {
+export function RolePicker({ value, onChange }: FieldProps<readonly string[]>) {
   const { t } = useTranslation();
   const { data } = useQuery(rolesQuery);
   return (

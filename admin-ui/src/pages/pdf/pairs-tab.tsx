@@ -1,6 +1,6 @@
 /** Sender–recipient pairs, with the state of each one's password and the available actions. */
 
-import { Group, NativeSelect, Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -9,6 +9,7 @@ import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { Dialog } from '../../components/dialog.tsx';
+import { SelectField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../components/format.tsx';
 import { EmptyState } from '../../components/layout.tsx';
@@ -187,10 +188,10 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
         }}
         onConfirm={show}
       >
-        <NativeSelect
+        <SelectField
           label={t('pdf.which')}
           value={selectedNumber}
-          onChange={(event) => setNumber(event.currentTarget.value)}
+          onChange={setNumber}
           data={history.map((p, i) => ({
             value: String(p.number),
             label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs)}`,

@@ -17,22 +17,21 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { PdfTemplate } from '../../api/types.ts';
+import type { MailLanguage, PdfTemplate } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
+import { type FieldProps, SelectField } from '../../components/fields.tsx';
 import { fileAsBase64 } from '../../components/files.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { TemplateEditor } from '../../components/template-editor.tsx';
+import { TemplateEditor, TemplateLanguageSelect } from '../../components/template-editor.tsx';
 import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
 import { toastError } from '../../components/toast.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
-type Language = keyof PdfTemplate['texts'];
-type TextName = keyof PdfTemplate['texts'][Language];
+type TextName = keyof PdfTemplate['texts'][MailLanguage];
 
-const LANGUAGES: readonly Language[] = ['en', 'de', 'nl', 'fr'];
 const TEXTS: readonly TextName[] = [
   'coverTitle',
   'cover',
@@ -58,7 +57,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
   const can = useCan();
   const form = useForm(own ?? EMPTY);
   const draft = form.values;
-  const [language, setLanguage] = useState<Language>('en');
+  const [language, setLanguage] = useState<MailLanguage>('en');
   const effects = { success: t('pdf.template.saved'), invalidates: [['pdf', 'templates']] };
   const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), effects);
   const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), effects);
@@ -87,13 +86,8 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
               }))}
             />
           </SimpleGrid>
-          <LogoField logo={draft.logo} onChange={(logo) => form.setValues({ logo })} />
-          <NativeSelect
-            label={t('pdf.template.language')}
-            value={language}
-            onChange={(event) => setLanguage(event.currentTarget.value as Language)}
-            data={LANGUAGES.map((code) => ({ value: code, label: t(`pdf.language.${code}`) }))}
-          />
+          <LogoField value={draft.logo} onChange={(logo) => form.setValues({ logo })} />
+          <TemplateLanguageSelect value={language} onChange={setLanguage} />
           {TEXTS.map((name) => (
             <Textarea
               key={name}
@@ -121,12 +115,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
   );
 }
 
-interface LogoFieldProps {
-  readonly logo: PdfTemplate['logo'];
-  onChange(logo: PdfTemplate['logo']): void;
-}
-
-function LogoField({ logo, onChange }: LogoFieldProps) {
+function LogoField({ value: logo, onChange }: FieldProps<PdfTemplate['logo']>) {
   const { t } = useTranslation();
   const loadLogo = async (file: File | null): Promise<void> => {
     if (!file) return;
@@ -161,7 +150,7 @@ type Sheet = (typeof SHEETS)[number];
 interface TemplatePreviewProps {
   readonly domain: string;
   readonly template: PdfTemplate;
-  readonly language: keyof PdfTemplate['texts'];
+  readonly language: MailLanguage;
 }
 
 /** A live preview of the pages and messages that a recipient sees, using the unsaved form values. */
@@ -182,11 +171,11 @@ function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
       <Title order={3} id={id} mb="xs">
         {t('pdf.template.preview.title')}
       </Title>
-      <NativeSelect
+      <SelectField<Sheet>
         label={t('pdf.template.preview.sheet')}
         mb="sm"
         value={sheet}
-        onChange={(event) => setSheet(event.currentTarget.value as Sheet)}
+        onChange={setSheet}
         data={SHEETS.map((value) => ({ value, label: t(`pdf.template.preview.sheetWord.${value}`) }))}
       />
       <QueryResult query={query}>

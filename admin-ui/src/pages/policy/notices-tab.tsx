@@ -1,5 +1,6 @@
 /** The notice templates of each mail domain: form and preview. */
-import { Button, Group, NativeSelect, SimpleGrid, Stack, Textarea, TextInput, Title } from '@mantine/core';
+
+import { Button, Group, SimpleGrid, Stack, Textarea, Title } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
@@ -8,23 +9,21 @@ import { api } from '../../api/client.ts';
 import type { MailLanguage, NoticeKind, NoticeTemplate, NoticeWords } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
+import { SelectField, TextField } from '../../components/fields.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { TemplateEditor } from '../../components/template-editor.tsx';
+import { MAIL_LANGUAGES, TemplateEditor, TemplateLanguageSelect } from '../../components/template-editor.tsx';
 import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-
-type Language = keyof NoticeTemplate;
-const LANGUAGES: readonly Language[] = ['en', 'de', 'nl', 'fr'];
 
 interface NoticeFormProps {
   readonly domain: string;
   readonly own: NoticeTemplate | null;
   readonly words: NoticeWords;
   readonly kind: NoticeKind;
-  readonly language: Language;
+  readonly language: MailLanguage;
   setKind(kind: NoticeKind): void;
-  setLanguage(language: Language): void;
+  setLanguage(language: MailLanguage): void;
 }
 
 /** Edits the subject and text of one notice in one language, next to a preview. An empty field uses the built-in text. */
@@ -48,26 +47,21 @@ function NoticeForm(props: NoticeFormProps) {
       <fieldset disabled={!can('notices.setTemplate')} className="sg-fieldset">
         <Stack>
           <SimpleGrid cols={{ base: 1, sm: 2 }}>
-            <NativeSelect
+            <SelectField
               label={t('notices.kind')}
               value={kind}
-              onChange={(event) => setKind(event.currentTarget.value as NoticeKind)}
+              onChange={setKind}
               data={kinds.map((value) => ({ value, label: t(`notices.kindWord.${value}`) }))}
             />
-            <NativeSelect
-              label={t('pdf.template.language')}
-              value={language}
-              onChange={(event) => setLanguage(event.currentTarget.value as Language)}
-              data={LANGUAGES.map((code) => ({ value: code, label: t(`pdf.language.${code}`) }))}
-            />
+            <TemplateLanguageSelect value={language} onChange={setLanguage} />
           </SimpleGrid>
           {kind !== 'body' && (
-            <TextInput
+            <TextField
               label={t('notices.subject')}
               placeholder={t('pdf.template.builtIn')}
               maxLength={200}
               value={subject}
-              onChange={(event) => update({ subject: event.currentTarget.value })}
+              onChange={(input) => update({ subject: input })}
             />
           )}
           <Textarea
@@ -106,7 +100,7 @@ function NoticeForm(props: NoticeFormProps) {
 
 function emptyTemplate(kinds: readonly NoticeKind[]): NoticeTemplate {
   const texts = Object.fromEntries(kinds.map((kind) => [kind, { subject: '', text: '' }]));
-  return Object.fromEntries(LANGUAGES.map((code) => [code, texts])) as NoticeTemplate;
+  return Object.fromEntries(MAIL_LANGUAGES.map((code) => [code, texts])) as NoticeTemplate;
 }
 
 const DEBOUNCE_MS = 400;
@@ -114,7 +108,7 @@ const DEBOUNCE_MS = 400;
 interface NoticePreviewProps {
   readonly domain: string;
   readonly template: NoticeTemplate;
-  readonly language: keyof NoticeTemplate;
+  readonly language: MailLanguage;
   readonly kind: NoticeKind;
 }
 

@@ -18,6 +18,7 @@ import { RowList } from '../../components/lists.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { MAIL_LANGUAGES } from '../../components/template-editor.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -85,8 +86,6 @@ function DomainItem({ row, onRemove }: { row: MailDomainRow; onRemove: (() => vo
   );
 }
 
-const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
-
 const CHECKS = ['mail-server', 'people', 'none'] as const;
 
 function DomainSettings({ row: { domain, recipientCheck, published, language } }: { row: MailDomainRow }) {
@@ -123,7 +122,7 @@ function DomainSettings({ row: { domain, recipientCheck, published, language } }
         label={t('domains.language', { domain })}
         readOnly={!can('people.setDomainLanguage')}
         value={language}
-        data={LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}
+        data={MAIL_LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}
         onSave={(value) => api.people.setDomainLanguage.mutate({ domain, language: value })}
       />
     </>

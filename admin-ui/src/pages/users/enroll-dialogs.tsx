@@ -7,8 +7,7 @@ import { Dialog } from '../../components/dialog.tsx';
 import { fileAsBase64 } from '../../components/files.ts';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { StackForm } from '../../components/forms.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { BodyText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
@@ -86,21 +85,19 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
       </StackForm>
       {refused.length > 0 && (
         <Box mt="md">
-          <Surface flush>
-            <RowList
-              name={t('importOutcome.refused')}
-              rows={refused}
-              columns={[
-                { label: t('list.address'), value: (row) => row.address },
-                { label: t('list.details'), value: (row) => row.note },
-              ]}
-              renderRow={(row) => (
-                <BodyText key={refused.indexOf(row)} className="sg-row sg-long">
-                  {row.address}: {row.note}
-                </BodyText>
-              )}
-            />
-          </Surface>
+          <ListCard
+            name={t('importOutcome.refused')}
+            rows={refused}
+            columns={[
+              { label: t('list.address'), value: (row) => row.address },
+              { label: t('list.details'), value: (row) => row.note },
+            ]}
+            renderRow={(row) => (
+              <BodyText key={refused.indexOf(row)} className="sg-row sg-long">
+                {row.address}: {row.note}
+              </BodyText>
+            )}
+          />
         </Box>
       )}
     </Dialog>

@@ -1,18 +1,17 @@
 /** Erases the data held about an address, with a preview. Also lists past erasures and their proofs. */
 import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { saveFile } from '../../components/files.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { ReasonButton } from '../../components/form-dialog.tsx';
 import { formatDate } from '../../components/format.tsx';
 import { InlineForm } from '../../components/forms.tsx';
-import { Card, Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { Card } from '../../components/layout.tsx';
+import { ListCard } from '../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
@@ -71,19 +70,17 @@ function Erasures() {
   });
   if (rows.length === 0) return <ErrorNotice error={error} />;
   return (
-    <Surface title={t('erasure.list')} flush>
-      <RowList
-        name={t('erasure.list')}
-        rows={rows}
-        columns={[
-          { label: t('approvals.about.address'), value: (row) => row.address },
-          { label: t('erasure.when'), value: (row) => row.atMs, isTime: true },
-          { label: t('erasure.who'), value: (row) => row.actor, filter: true },
-          { label: t('erasure.why'), value: (row) => row.reason },
-        ]}
-        renderRow={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
-      />
-    </Surface>
+    <ListCard
+      title={t('erasure.list')}
+      rows={rows}
+      columns={[
+        { label: t('approvals.about.address'), value: (row) => row.address },
+        { label: t('erasure.when'), value: (row) => row.atMs, isTime: true },
+        { label: t('erasure.who'), value: (row) => row.actor, filter: true },
+        { label: t('erasure.why'), value: (row) => row.reason },
+      ]}
+      renderRow={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
+    />
   );
 }
 
@@ -121,7 +118,6 @@ interface PreviewProps {
 function ErasurePreview({ preview, onDone }: PreviewProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const [confirming, setConfirming] = useState(false);
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
   const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
@@ -151,25 +147,21 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
       <BulletList title={t('erasure.othersTitle')} lines={otherAddresses} />
       {isPossible && can('erasure.erase') && (
         <Group>
-          <Button color="red.9" onClick={() => setConfirming(true)}>
-            {t('erasure.begin')}
-          </Button>
+          <ReasonButton
+            button={<Button color="red.9">{t('erasure.begin')}</Button>}
+            title={t('erasure.title')}
+            explanation={t('erasure.sure', { address })}
+            action={t('erasure.action')}
+            dangerous
+            word={address}
+            blocked={mayWait && !despiteWaiting}
+            onConfirm={erase}
+            onDone={onDone}
+          >
+            {mayWait && <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />}
+          </ReasonButton>
         </Group>
       )}
-      <ReasonDialog
-        opened={confirming}
-        title={t('erasure.title')}
-        explanation={t('erasure.sure', { address })}
-        action={t('erasure.action')}
-        dangerous
-        word={address}
-        blocked={mayWait && !despiteWaiting}
-        onClose={() => setConfirming(false)}
-        onConfirm={erase}
-        onDone={onDone}
-      >
-        {mayWait && <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />}
-      </ReasonDialog>
     </Stack>
   );
 }

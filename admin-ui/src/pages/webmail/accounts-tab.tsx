@@ -1,5 +1,6 @@
 /** The webmail accounts of external users, with the state and actions of each. */
-import { Group, Menu, NativeSelect, SimpleGrid } from '@mantine/core';
+
+import { Group, Menu, SimpleGrid } from '@mantine/core';
 import {
   IconDeviceMobileOff,
   IconHistory,
@@ -16,6 +17,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailAccountRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { SelectField } from '../../components/fields.tsx';
 import { formatBytes, formatDate } from '../../components/format.tsx';
 import { EmptyState, Figure } from '../../components/layout.tsx';
 import { PagedList } from '../../components/lists.tsx';
@@ -38,10 +40,10 @@ export function AccountsTab() {
   return (
     <>
       <WebmailFigures />
-      <NativeSelect
+      <SelectField
         label={t('webmail.stateLabel')}
         value={state}
-        onChange={(event) => setState(event.currentTarget.value)}
+        onChange={setState}
         data={[
           { value: '', label: t('webmail.everyState') },
           ...STATES.map((one) => ({ value: one, label: t(`webmail.state.${one}`) })),

@@ -3,17 +3,16 @@
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
-import { PageHeader, Surface } from '../../../components/layout.tsx';
+import { PageHeader } from '../../../components/layout.tsx';
 import { certificateLink } from '../../../components/links.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
@@ -29,7 +28,6 @@ import { UndecidedCard } from './undecided-card.tsx';
 export function AuthoritiesPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const [creating, setCreating] = useState(false);
   const query = useQuery({ queryKey: ['authorities'], queryFn: () => api.authorities.list.query() });
   return (
     <>
@@ -38,7 +36,15 @@ export function AuthoritiesPage() {
         lead={t('authorities.lead')}
         actions={
           can('authorities.createIssuing') && (
-            <AddButton onClick={() => setCreating(true)}>{t('authorities.make.action')}</AddButton>
+            <ReasonButton
+              button={<AddButton>{t('authorities.make.action')}</AddButton>}
+              title={t('authorities.make.title')}
+              explanation={t('authorities.make.text')}
+              action={t('authorities.make.action')}
+              onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
+              success={t('authorities.make.done')}
+              invalidates={[['authorities']]}
+            />
           )
         }
       />
@@ -46,18 +52,16 @@ export function AuthoritiesPage() {
       <QueryResult query={query}>
         {(rows) => (
           <Stack gap="lg">
-            <Surface flush>
-              <RowList
-                name={t('certificates.tab.authorities')}
-                rows={rows}
-                columns={[
-                  { label: t('list.name'), value: (row) => row.name },
-                  { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
-                  { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
-                ]}
-                renderRow={(row) => <AuthorityItem key={row.authorityId} row={row} />}
-              />
-            </Surface>
+            <ListCard
+              name={t('certificates.tab.authorities')}
+              rows={rows}
+              columns={[
+                { label: t('list.name'), value: (row) => row.name },
+                { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
+                { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
+              ]}
+              renderRow={(row) => <AuthorityItem key={row.authorityId} row={row} />}
+            />
             <UndecidedCard />
             {can('domainKeys.list') && <DomainKeysCard />}
             <ProfilesCard />
@@ -69,16 +73,6 @@ export function AuthoritiesPage() {
           </Stack>
         )}
       </QueryResult>
-      <ReasonDialog
-        opened={creating}
-        title={t('authorities.make.title')}
-        explanation={t('authorities.make.text')}
-        action={t('authorities.make.action')}
-        onClose={() => setCreating(false)}
-        onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
-        success={t('authorities.make.done')}
-        invalidates={[['authorities']]}
-      />
     </>
   );
 }

@@ -1,4 +1,5 @@
 /** External CAs that issue user certificates automatically. */
+
 import { FileInput, Group, PasswordInput, Select, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -7,6 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { TextField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
@@ -76,11 +78,11 @@ export function IssuersCard() {
         }}
         invalidates={[['issuers']]}
       >
-        <TextInput
+        <TextField
           type="email"
           label={t('issuers.try.address')}
           value={testAddress ?? ''}
-          onChange={(event) => setTestAddress(event.currentTarget.value)}
+          onChange={setTestAddress}
           required
         />
       </ReasonDialog>
@@ -160,8 +162,8 @@ function IssuerDialog({ row, onClose }: DialogProps) {
       action={t('issuers.save')}
       blocked={url.trim() === ''}
       onClose={onClose}
-      onConfirm={async (reason) => {
-        await api.issuers.set.mutate({
+      onConfirm={async (reason) =>
+        api.issuers.set.mutate({
           domain,
           protocol,
           url: url.trim(),
@@ -171,8 +173,8 @@ function IssuerDialog({ row, onClose }: DialogProps) {
           ...(password !== '' && { password }),
           trust: file ? await file.text() : (row?.trust ?? null),
           reason,
-        });
-      }}
+        })
+      }
       invalidates={[['issuers']]}
     >
       <DomainSelect {...form.field('domain')} disabled={row !== null} />

@@ -82,12 +82,9 @@ function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
-  const choose = useAction(
-    (isWanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: isWanted }),
-    {
-      invalidates: [KEY],
-    },
-  );
+  const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
+    invalidates: [KEY],
+  });
   if (!query.data) return null;
   return (
     <>

@@ -2,7 +2,13 @@
 import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
-import { changedUser, RadioGroupField, StartTlsField, TrustedCaField } from '../../../components/fields.tsx';
+import {
+  changedUser,
+  RadioGroupField,
+  StartTlsField,
+  TextField,
+  TrustedCaField,
+} from '../../../components/fields.tsx';
 import { FormDialog } from '../../../components/form-dialog.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
@@ -94,12 +100,12 @@ function DirectoryFields({
         placeholder="(mail=%a)"
         {...form.field('filter')}
       />
-      <TextInput
+      <TextField
         label={t('keyServers.user')}
         description={t('keyServers.userHelp')}
         autoComplete="off"
         value={user?.dn ?? ''}
-        onChange={(event) => form.setValues({ user: changedUser(user, { dn: event.currentTarget.value }) })}
+        onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
       />
       {user && (
         <PasswordInput

@@ -197,7 +197,6 @@ function newSource(kind: KeySource['kind'], name: string): KeySource {
   switch (kind) {
     // The partner's own domain is authoritative for its keys.
     case 'wkd':
-      return { kind, ...common, vouches: true };
     case 'dane':
       return { kind, ...common, vouches: true };
     case 'vks':

@@ -1,12 +1,11 @@
 /** The capabilities of a partner's mail client and the algorithms chosen as a result. An operator can override them. */
 import { DataList, Select } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Card } from '../../../components/layout.tsx';
 import { Fact } from '../../../components/text.tsx';
@@ -31,7 +30,6 @@ const HEADERS = [BY_RULES, 'hidden'] as const;
 export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capabilities }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [opened, setOpened] = useState(false);
   const item = (label: string, value: string) => <Fact label={t(`abilities.${label}`)}>{value}</Fact>;
   const announced =
     capabilities.announcedAtMs === null
@@ -48,33 +46,28 @@ export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capab
         {item('signForm', t(`mailForm.${capabilities.form.signForm ?? BY_RULES}`))}
         {item('headers', t(`mailForm.${capabilities.form.headers ?? BY_RULES}`))}
       </DataList>
-      {can('certificates.chooseProfile') && (
-        <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
-      )}
-      <ProfileDialog abilities={capabilities} opened={opened} onClose={() => setOpened(false)} />
+      {can('certificates.chooseProfile') && <ChooseProfileButton capabilities={capabilities} />}
     </Card>
   );
 }
 
-function ProfileDialog(props: { abilities: Capabilities; opened: boolean; onClose(): void }) {
+function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
   const { t } = useTranslation();
-  const { address } = props.abilities;
+  const { address, form: current } = capabilities;
   const domain = address.slice(address.lastIndexOf('@') + 1);
-  const { form: current } = props.abilities;
   const form = useForm({
     target: address,
-    profile: props.abilities.profile as Profile,
+    profile: capabilities.profile as Profile,
     signForm: (current.signForm ?? BY_RULES) as (typeof SIGN_FORMS)[number],
     headers: (current.headers ?? BY_RULES) as (typeof HEADERS)[number],
   });
   const { target, profile, signForm, headers } = form.values;
   return (
-    <ReasonDialog
-      opened={props.opened}
+    <ReasonButton
+      button={<SecondaryButton>{t('abilities.choose')}</SecondaryButton>}
       title={t('abilities.choose')}
       explanation={t(`profile.${profile}.text`, '')}
       action={t('abilities.save')}
-      onClose={props.onClose}
       onConfirm={(reason) =>
         api.certificates.chooseProfile.mutate({ address: target, profile, signForm, headers, reason })
       }
@@ -92,7 +85,7 @@ function ProfileDialog(props: { abilities: Capabilities; opened: boolean; onClos
       <Select
         label={t('abilities.profile')}
         {...form.field('profile')}
-        data={[...new Set([...PROFILES, props.abilities.profile])].map((value) => ({
+        data={[...new Set([...PROFILES, capabilities.profile])].map((value) => ({
           value,
           label: t(`profile.${value}.name`, value),
         }))}
@@ -107,6 +100,6 @@ function ProfileDialog(props: { abilities: Capabilities; opened: boolean; onClos
         {...form.field('headers')}
         data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
-    </ReasonDialog>
+    </ReasonButton>
   );
 }

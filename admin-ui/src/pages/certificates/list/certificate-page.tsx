@@ -128,17 +128,15 @@ function Chain({ certificate }: { certificate: CertificateDetail }) {
   return (
     <Surface title={t('certificate.chain')}>
       <List type="ordered" size="sm" spacing={4}>
-        {certificate.chain.map((link) => {
-          return (
-            <List.Item key={link.id ?? link.name}>
-              {link.id === null || link.id === certificate.id ? (
-                link.name
-              ) : (
-                <Link {...certificateLink(link.id)}>{link.name}</Link>
-              )}
-            </List.Item>
-          );
-        })}
+        {certificate.chain.map((link) => (
+          <List.Item key={link.id ?? link.name}>
+            {link.id === null || link.id === certificate.id ? (
+              link.name
+            ) : (
+              <Link {...certificateLink(link.id)}>{link.name}</Link>
+            )}
+          </List.Item>
+        ))}
       </List>
     </Surface>
   );

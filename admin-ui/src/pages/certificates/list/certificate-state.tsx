@@ -3,19 +3,9 @@
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
 import type { CertificateRow } from '../../../api/types.ts';
-import { StatusBadge, type Tone } from '../../../components/text.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
 
-type State =
-  | 'checking'
-  | 'revoked'
-  | 'expired'
-  | 'distrusted'
-  | 'undecided'
-  | 'notUsable'
-  | 'usable'
-  | 'unlessRevoked';
-
-const TONES: Record<State, Tone> = {
+const TONES = {
   revoked: 'bad',
   expired: 'none',
   distrusted: 'bad',
@@ -24,9 +14,9 @@ const TONES: Record<State, Tone> = {
   usable: 'good',
   checking: 'none',
   unlessRevoked: 'calm',
-};
+} as const;
 
-export function stateOf(row: CertificateRow, nowMs: number): State {
+export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.trust === 'distrusted') return 'distrusted';

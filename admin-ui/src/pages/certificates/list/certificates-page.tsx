@@ -1,6 +1,6 @@
 /** The searchable list of all keys and certificates (own, partner and CA), with import and export. */
 
-import { Box, Button, Group, SegmentedControl, Stack } from '@mantine/core';
+import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
 import { IconCertificate, IconDownload, IconUpload } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -132,9 +132,7 @@ export function CertificatesPage() {
               )}
             </Surface>
             <Group gap="sm">
-              <Box flex={1}>
-                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
-              </Box>
+              <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
               {total > 0 && (
                 <ExportButton
                   name={t('certificates.title')}

@@ -1,11 +1,13 @@
 /** Timestamping of the event log: the interval, the latest timestamp and any failure. */
-import { Group, NativeSelect, Stack } from '@mantine/core';
+
+import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
@@ -72,14 +74,14 @@ export function LogStampsCard() {
         onClose={() => setChosen(null)}
         onConfirm={choose}
       >
-        <NativeSelect
+        <SelectField
           label={t('logStamps.howOften')}
           value={String(chosen ?? OFF)}
           data={[...new Set([...OFFERED_MINUTES, currentMinutes])].map((one) => ({
             value: String(one),
             label: formatInterval(one),
           }))}
-          onChange={(event) => setChosen(Number(event.currentTarget.value))}
+          onChange={(choice) => setChosen(Number(choice))}
         />
       </ReasonDialog>
     </Surface>

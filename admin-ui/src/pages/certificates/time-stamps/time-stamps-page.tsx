@@ -12,8 +12,8 @@ import { AddButton, actionProps, RowButton } from '../../../components/buttons.t
 import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
@@ -40,21 +40,19 @@ export function TimeStampsPage() {
       <QueryResult query={query}>
         {(servers) => (
           <Stack gap="sm">
-            <Surface flush>
-              <RowList
-                name={t('timeStamps.title')}
-                rows={servers}
-                columns={[{ label: t('list.address'), value: (row) => row.url }]}
-                renderRow={(server) => (
-                  <TimeStampServerItem
-                    key={server.url}
-                    server={server}
-                    onEdit={() => setEditing(server)}
-                    onRemove={() => setRemoving(server.url)}
-                  />
-                )}
-              />
-              {servers.length === 0 && (
+            <ListCard
+              name={t('timeStamps.title')}
+              rows={servers}
+              columns={[{ label: t('list.address'), value: (row) => row.url }]}
+              renderRow={(server) => (
+                <TimeStampServerItem
+                  key={server.url}
+                  server={server}
+                  onEdit={() => setEditing(server)}
+                  onRemove={() => setRemoving(server.url)}
+                />
+              )}
+              empty={
                 <EmptyState
                   icon={<IconClockCheck />}
                   title={t('timeStamps.none.title')}
@@ -62,8 +60,8 @@ export function TimeStampsPage() {
                 >
                   {t('timeStamps.none.text')}
                 </EmptyState>
-              )}
-            </Surface>
+              }
+            />
             {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
           </Stack>
         )}
@@ -154,8 +152,8 @@ function TimeStampServerDialog({ server, onClose }: DialogProps) {
     file: null as File | null,
   });
   const { url, user, password, policy, file } = form.values;
-  const save = async (reason: string): Promise<void> => {
-    await api.timeStamps.set.mutate({
+  const save = async (reason: string) =>
+    api.timeStamps.set.mutate({
       url: url.trim(),
       user: user.trim() || null,
       policy: policy.trim() || null,
@@ -163,7 +161,6 @@ function TimeStampServerDialog({ server, onClose }: DialogProps) {
       ...(file && { trusted: { base64: await fileAsBase64(file) } }),
       reason,
     });
-  };
   return (
     <ReasonDialog
       title={t(server ? 'timeStamps.editTitle' : 'timeStamps.add')}

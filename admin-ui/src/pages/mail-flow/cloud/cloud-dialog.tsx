@@ -3,7 +3,7 @@ import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
-import { RadioGroupField } from '../../../components/fields.tsx';
+import { RadioGroupField, TextField } from '../../../components/fields.tsx';
 import { FormDialog } from '../../../components/form-dialog.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 import { CLOUD_KEY } from './cloud-step.tsx';
@@ -105,14 +105,14 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
         />
       )}
       {draft.kind === 'exchange-online' && (
-        <TextInput
+        <TextField
           label={t('cloud.host')}
           description={t('cloud.hostHelp')}
           placeholder="example-com.mail.protection.outlook.com"
           value={draft.host}
           required
-          onChange={(event) => {
-            const host = event.currentTarget.value.trim().toLowerCase();
+          onChange={(input) => {
+            const host = input.trim().toLowerCase();
             form.setValues({ host, ...(draft.relayHost === draft.host && { relayHost: host }) });
           }}
         />
@@ -154,12 +154,12 @@ function RoutingFields({ form }: { form: Form<CloudValues> }) {
       />
       {!isExchange && wayOut === 'tenant' && (
         <>
-          <TextInput
+          <TextField
             label={t('cloud.user')}
             description={t('cloud.userHelp')}
             autoComplete="off"
             value={user?.name ?? ''}
-            onChange={(event) => updateUser({ name: event.currentTarget.value })}
+            onChange={(input) => updateUser({ name: input })}
           />
           <PasswordInput
             label={t('cloud.password')}

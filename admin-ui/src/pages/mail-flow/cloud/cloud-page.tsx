@@ -10,8 +10,8 @@ import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, ItemTitle, StatusBadge } from '../../../components/text.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
@@ -35,19 +35,17 @@ export function CloudPage() {
       <MailFlowTabs />
       <QueryResult query={query}>
         {(servers) => (
-          <Surface flush>
-            <RowList
-              name={t('cloud.title')}
-              rows={servers}
-              columns={[{ label: t('list.name'), value: (row) => row.name }]}
-              renderRow={(server) => <CloudItem key={server.name} server={server} />}
-            />
-            {servers.length === 0 && (
+          <ListCard
+            name={t('cloud.title')}
+            rows={servers}
+            columns={[{ label: t('list.name'), value: (row) => row.name }]}
+            renderRow={(server) => <CloudItem key={server.name} server={server} />}
+            empty={
               <EmptyState icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
                 {t('cloud.none.text')}
               </EmptyState>
-            )}
-          </Surface>
+            }
+          />
         )}
       </QueryResult>
       {adding && (

@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -90,7 +90,6 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
   const { t } = useTranslation();
   const can = useCan();
   const navigate = useNavigate();
-  const [removing, setRemoving] = useState(false);
   const isExchange = settings.kind === 'exchange-online';
   const file = `.\\sealgate-${name}-undo.ps1`;
   if (!can('cloud.remove')) return null;
@@ -100,20 +99,16 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
       {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
       <Group gap="sm">
         {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
-        <Button color="red.9" onClick={() => setRemoving(true)}>
-          {t('cloud.end.remove')}
-        </Button>
+        <ReasonButton
+          button={<Button color="red.9">{t('cloud.end.remove')}</Button>}
+          title={t('cloud.end.remove')}
+          explanation={t('cloud.end.removeText')}
+          dangerous
+          onConfirm={(reason) => api.cloud.remove.mutate({ name, reason })}
+          invalidates={[CLOUD_KEY]}
+          onDone={() => void navigate({ to: '/mail-flow/cloud' })}
+        />
       </Group>
-      <ReasonDialog
-        opened={removing}
-        title={t('cloud.end.remove')}
-        explanation={t('cloud.end.removeText')}
-        dangerous
-        onClose={() => setRemoving(false)}
-        onConfirm={(reason) => api.cloud.remove.mutate({ name, reason })}
-        invalidates={[CLOUD_KEY]}
-        onDone={() => void navigate({ to: '/mail-flow/cloud' })}
-      />
     </Card>
   );
 }

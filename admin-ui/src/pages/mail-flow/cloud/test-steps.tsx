@@ -158,9 +158,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
   const form = useForm({ address: '' });
   const send = useAction(
     () => api.cloud.sendBounce.mutate({ name, test, address: form.values.address.trim() }),
-    {
-      invalidates: [CLOUD_KEY],
-    },
+    { invalidates: [CLOUD_KEY] },
   );
   if (!can('cloud.sendBounce')) return null;
   const taken = send.data?.taken ? 'taken' : 'refused';

@@ -1,11 +1,13 @@
 /** The limits for all connections, with each effective value and whether it comes from the log or from `sealgate.yaml`. */
-import { Group, NativeSelect, NumberInput } from '@mantine/core';
+
+import { Group, NumberInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ConnectionRulesState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatNumber } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
@@ -89,22 +91,20 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
         />
       )}
       {name === 'sessionLog' && (
-        <NativeSelect
+        <SelectField
           label={t('connectionRules.value')}
           value={typeof draft === 'string' ? draft : 'none'}
-          onChange={(event) => setDraft(event.currentTarget.value)}
+          onChange={setDraft}
           data={SESSION_LOGS.map((kind) => ({ value: kind, label: t(`connectionRules.sessionLog.${kind}`) }))}
         />
       )}
       {name === 'dns' &&
         CHECKS.map((check) => (
-          <NativeSelect
+          <SelectField
             key={check}
             label={t(`connectionRules.check.${check}`)}
             value={checks[check] ?? 'off'}
-            onChange={(event) =>
-              setDraft({ ...checks, [check]: event.currentTarget.value as (typeof DNS_ACTIONS)[number] })
-            }
+            onChange={(choice) => setDraft({ ...checks, [check]: choice as (typeof DNS_ACTIONS)[number] })}
             data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`connectionRules.then.${then}`) }))}
           />
         ))}

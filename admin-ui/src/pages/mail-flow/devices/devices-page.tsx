@@ -10,8 +10,8 @@ import type { DeviceRow, DevicesState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../../components/buttons.tsx';
 import { formatDate, formatDateTime, RelativeTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
@@ -36,35 +36,33 @@ export function DevicesPage() {
         {({ devices, door: listener /* legacy name */, refused }) => (
           <>
             {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
-            <Surface title={t('devices.list')} flush>
-              <RowList
-                name={t('devices.list')}
-                rows={devices}
-                columns={[
-                  { label: t('list.name'), value: (row) => row.name },
-                  {
-                    label: t('list.state'),
-                    value: (row) => t(row.isOn ? 'operators.enabled' : 'operators.disabled'),
-                    filter: true,
-                  },
-                  { label: t('list.address'), value: (row) => row.settings.peers.join(' ') },
-                  { label: t('list.details'), value: (row) => row.settings.note },
-                ]}
-                renderRow={(device) => (
-                  <DeviceItem
-                    key={device.name}
-                    device={device}
-                    onEdit={() => setEditing(device)}
-                    onAction={(chosen) => setPending({ action: chosen, device })}
-                  />
-                )}
-              />
-              {devices.length === 0 && (
+            <ListCard
+              title={t('devices.list')}
+              rows={devices}
+              columns={[
+                { label: t('list.name'), value: (row) => row.name },
+                {
+                  label: t('list.state'),
+                  value: (row) => t(row.isOn ? 'operators.enabled' : 'operators.disabled'),
+                  filter: true,
+                },
+                { label: t('list.address'), value: (row) => row.settings.peers.join(' ') },
+                { label: t('list.details'), value: (row) => row.settings.note },
+              ]}
+              renderRow={(device) => (
+                <DeviceItem
+                  key={device.name}
+                  device={device}
+                  onEdit={() => setEditing(device)}
+                  onAction={(chosen) => setPending({ action: chosen, device })}
+                />
+              )}
+              empty={
                 <EmptyState icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
                   {t('devices.none.text')}
                 </EmptyState>
-              )}
-            </Surface>
+              }
+            />
             {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
             {refused.length > 0 && <RejectedAttempts refused={refused} />}
           </>
@@ -86,31 +84,29 @@ const portsOf = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =
 function RejectedAttempts({ refused }: Pick<DevicesState, 'refused'>) {
   const { t } = useTranslation();
   return (
-    <Surface title={t('devices.refused')} flush>
-      <RowList
-        name={t('devices.refused')}
-        rows={refused}
-        columns={[
-          { label: t('list.time'), value: (row) => row.atMs, isTime: true },
-          { label: t('list.address'), value: (row) => row.peer },
-          { label: t('list.name'), value: (row) => row.device },
-          { label: t('reason.label'), value: (row) => t(`devices.why.${row.why}`), filter: true },
-        ]}
-        renderRow={({ atMs, peer, device, why, detail, count }) => (
-          <div className="sg-row" key={`${peer} ${device} ${why}`}>
-            <RowTitle long>{device === null ? peer : `${device} (${peer})`}</RowTitle>
-            <LongText>
-              {t(`devices.why.${why}`)}
-              {detail !== '' && `: ${detail}`}
-            </LongText>
-            <Caption>
-              {`${count}×, `}
-              <RelativeTime atMs={atMs} />
-            </Caption>
-          </div>
-        )}
-      />
-    </Surface>
+    <ListCard
+      title={t('devices.refused')}
+      rows={refused}
+      columns={[
+        { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+        { label: t('list.address'), value: (row) => row.peer },
+        { label: t('list.name'), value: (row) => row.device },
+        { label: t('reason.label'), value: (row) => t(`devices.why.${row.why}`), filter: true },
+      ]}
+      renderRow={({ atMs, peer, device, why, detail, count }) => (
+        <div className="sg-row" key={`${peer} ${device} ${why}`}>
+          <RowTitle long>{device === null ? peer : `${device} (${peer})`}</RowTitle>
+          <LongText>
+            {t(`devices.why.${why}`)}
+            {detail !== '' && `: ${detail}`}
+          </LongText>
+          <Caption>
+            {`${count}×, `}
+            <RelativeTime atMs={atMs} />
+          </Caption>
+        </div>
+      )}
+    />
   );
 }
 

@@ -1,11 +1,10 @@
 /** Chooses which incoming mail is authenticated on behalf of the internal mail server, and which mail domain seals the results. */
 import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { Card } from '../../../components/layout.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
@@ -17,7 +16,6 @@ interface CardProps {
 export function MailChecksCard({ state }: CardProps) {
   const { t } = useTranslation();
   const canEdit = useCan()('dkim.chooseChecks');
-  const [confirming, setConfirming] = useState(false);
   const form = useForm(state.checks);
   const chosen = form.values;
   const { listeners, seals, sealer } = chosen;
@@ -54,29 +52,26 @@ export function MailChecksCard({ state }: CardProps) {
       )}
       {canEdit && (
         <Group>
-          <Button
-            onClick={() => setConfirming(true)}
-            disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}
-          >
-            {t('dkim.checks.save')}
-          </Button>
+          <ReasonButton
+            button={
+              <Button disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}>
+                {t('dkim.checks.save')}
+              </Button>
+            }
+            title={t('dkim.checks.title')}
+            explanation={t('dkim.checks.why')}
+            action={t('dkim.checks.save')}
+            onConfirm={(reason) =>
+              api.dkim.chooseChecks.mutate({
+                ...chosen,
+                listeners: listeners === 'all' ? 'all' : [...listeners],
+                reason,
+              })
+            }
+            invalidates={[['dkim']]}
+          />
         </Group>
       )}
-      <ReasonDialog
-        opened={confirming}
-        title={t('dkim.checks.title')}
-        explanation={t('dkim.checks.why')}
-        action={t('dkim.checks.save')}
-        onClose={() => setConfirming(false)}
-        onConfirm={(reason) =>
-          api.dkim.chooseChecks.mutate({
-            ...chosen,
-            listeners: listeners === 'all' ? 'all' : [...listeners],
-            reason,
-          })
-        }
-        invalidates={[['dkim']]}
-      />
     </Card>
   );
 }

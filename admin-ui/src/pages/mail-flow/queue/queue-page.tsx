@@ -16,7 +16,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
 import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
 import type { Column } from '../../../components/list-view.ts';
-import { RowList } from '../../../components/lists.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
@@ -98,20 +98,18 @@ function Lists({ list, pages, columns }: ListsProps) {
         </Surface>
       ) : (
         <>
-          <Surface title={t('queue.domains')} flush>
-            <RowList
-              name={t('queue.domains')}
-              rows={list.domains}
-              cut={list.hasMoreDomains && t('queue.moreDomains')}
-              columns={[
-                { label: t('list.domain'), value: (row) => row.domain },
-                { label: t('mails.nav'), value: (row) => row.mails },
-                { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
-                { label: t('list.answer'), value: (row) => row.lastAnswer },
-              ]}
-              renderRow={(row) => <DomainItem key={row.domain} row={row} />}
-            />
-          </Surface>
+          <ListCard
+            title={t('queue.domains')}
+            rows={list.domains}
+            cut={list.hasMoreDomains && t('queue.moreDomains')}
+            columns={[
+              { label: t('list.domain'), value: (row) => row.domain },
+              { label: t('mails.nav'), value: (row) => row.mails },
+              { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
+              { label: t('list.answer'), value: (row) => row.lastAnswer },
+            ]}
+            renderRow={(row) => <DomainItem key={row.domain} row={row} />}
+          />
           <Surface title={t('mails.nav')} flush>
             <CursorList
               name={t('queue.title')}

@@ -1,5 +1,6 @@
 /** The organisation's identity provider and its settings. */
-import { Group, NativeSelect, PasswordInput, Stack, Textarea, TextInput } from '@mantine/core';
+
+import { Group, PasswordInput, Stack, Textarea, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,6 +8,7 @@ import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { type FieldProps, SelectField, TextField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { BodyText, Caption } from '../../../components/text.tsx';
@@ -104,19 +106,13 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       <TextInput {...field('scopes')} />
       <Textarea rows={2} {...field('trust')} />
       <TextInput {...field('rolesClaim')} />
-      {typed.rolesClaim.trim() !== '' && <RoleMappingFields roles={roles} onChange={setRoles} />}
+      {typed.rolesClaim.trim() !== '' && <RoleMappingFields value={roles} onChange={setRoles} />}
     </ReasonDialog>
   );
 }
 
 /** Always shows one blank row, which becomes a mapping when typed into. Emptied rows are dropped on saving. */
-function RoleMappingFields({
-  roles,
-  onChange,
-}: {
-  roles: RoleMappings;
-  onChange(roles: RoleMappings): void;
-}) {
+function RoleMappingFields({ value: roles, onChange }: FieldProps<RoleMappings>) {
   const { t } = useTranslation();
   const own = useQuery(rolesQuery).data?.roles ?? [];
   const choices = [
@@ -129,16 +125,16 @@ function RoleMappingFields({
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended, and their text changes during typing.
       <Group key={at} grow gap="sm">
-        <TextInput
+        <TextField
           label={t('provider.value')}
           value={one.value}
-          onChange={(event) => update({ value: event.currentTarget.value })}
+          onChange={(input) => update({ value: input })}
         />
-        <NativeSelect
+        <SelectField
           label={t('provider.role')}
           data={choices}
           value={one.role}
-          onChange={(event) => update({ role: event.currentTarget.value })}
+          onChange={(choice) => update({ role: choice })}
         />
       </Group>
     );

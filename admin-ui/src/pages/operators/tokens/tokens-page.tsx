@@ -11,9 +11,9 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { NumberField, RadioGroupField } from '../../../components/fields.tsx';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { EmptyState, PageHeader } from '../../../components/layout.tsx';
 import type { Column } from '../../../components/list-view.ts';
-import { RowList } from '../../../components/lists.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { OrganisationSelect } from '../../../components/organisation-select.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -59,11 +59,7 @@ export function TokensPage() {
       <PageHeader title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
       <OperatorTabs />
       <QueryResult query={query}>
-        {(rows) => (
-          <Surface flush>
-            <RowList name={t('tokens.title')} {...{ rows, columns, renderRow, empty }} />
-          </Surface>
-        )}
+        {(rows) => <ListCard name={t('tokens.title')} {...{ rows, columns, renderRow, empty }} />}
       </QueryResult>
       {creating && <CreateTokenDialog onClose={() => setCreating(false)} />}
       <ReasonDialog

@@ -1,8 +1,10 @@
 /** The parameter fields for each kind of action. */
-import { Group, NativeSelect, TextInput } from '@mantine/core';
+
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { Action } from '../../../api/types.ts';
+import { SelectField, TextField } from '../../../components/fields.tsx';
 import {
+  type ActionProps,
   AddressesField,
   KeyKinds,
   LinkFilesFields,
@@ -10,11 +12,6 @@ import {
   VerifyFields,
   withOptional,
 } from './shared-fields.tsx';
-
-interface ActionFieldsProps {
-  readonly action: Action;
-  onChange(action: Action): void;
-}
 
 type SignMethod = 'smime' | 'openpgp';
 type Method = SignMethod | 'pdf' | 'webmail';
@@ -34,14 +31,14 @@ const METHOD_ORDERS: readonly (readonly Method[])[] = [
   ['openpgp'],
 ];
 
-export function ActionFields({ action, onChange }: ActionFieldsProps) {
+export function ActionFields({ action, onChange }: ActionProps) {
   const { t } = useTranslation();
   const text = (label: string, value: string, onText: (value: string) => void) => (
-    <TextInput
+    <TextField
       aria-label={t(`action.field.${label}`)}
       placeholder={t(`action.field.${label}`)}
       value={value}
-      onChange={(event) => onText(event.currentTarget.value)}
+      onChange={onText}
     />
   );
   switch (action.do) {
@@ -52,7 +49,7 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
     case 'verify':
       return <VerifyFields action={action} onChange={onChange} />;
     case 'attachKeys':
-      return <KeyKinds kinds={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />;
+      return <KeyKinds value={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />;
     case 'linkFiles':
       return <LinkFilesFields action={action} onChange={onChange} />;
     case 'makeKeys':
@@ -65,15 +62,15 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
             value={action.for}
             onChange={(value) => onChange({ ...action, for: value })}
           />
-          <KeyKinds kinds={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />
+          <KeyKinds value={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />
         </Group>
       );
     case 'alert':
-      return <AddressesField addresses={action.to} onChange={(to) => onChange({ ...action, to })} />;
+      return <AddressesField value={action.to} onChange={(to) => onChange({ ...action, to })} />;
     case 'forward':
       return (
         <Group gap="xs">
-          <AddressesField addresses={action.to} onChange={(to) => onChange({ ...action, to })} />
+          <AddressesField value={action.to} onChange={(to) => onChange({ ...action, to })} />
           <OptionSelect
             name="instead"
             texts="forwardTo"
@@ -101,18 +98,14 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
   }
 }
 
-type SignAction = Extract<Action, { do: 'sign' }>;
-
-function SignFields({ action, onChange }: { action: SignAction; onChange(action: Action): void }) {
+function SignFields({ action, onChange }: ActionProps<'sign'>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
-      <NativeSelect
+      <SelectField
         aria-label={t('action.field.method')}
         value={action.method ?? ''}
-        onChange={(event) =>
-          onChange(withOptional(action, 'method', event.currentTarget.value as SignMethod))
-        }
+        onChange={(choice) => onChange(withOptional(action, 'method', choice as SignMethod))}
         data={[
           { value: '', label: t('action.asEncrypted') },
           { value: 'smime', label: t('technology.smime') },
@@ -152,19 +145,15 @@ function SignFields({ action, onChange }: { action: SignAction; onChange(action:
 const ordersWith = (own: readonly Method[]): readonly (readonly Method[])[] =>
   METHOD_ORDERS.some((methods) => methods.join() === own.join()) ? METHOD_ORDERS : [...METHOD_ORDERS, own];
 
-type EncryptAction = Extract<Action, { do: 'encrypt' }>;
-
-function EncryptFields({ action, onChange }: { action: EncryptAction; onChange(action: Action): void }) {
+function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
   const { t } = useTranslation();
   const named = (methods: readonly Method[]): string => methods.map((m) => t(`technology.${m}`)).join(', ');
   return (
     <Group gap="xs">
-      <NativeSelect
+      <SelectField
         aria-label={t('action.field.methods')}
         value={action.methods.join()}
-        onChange={(event) =>
-          onChange({ ...action, methods: event.currentTarget.value.split(',') as Method[] })
-        }
+        onChange={(choice) => onChange({ ...action, methods: choice.split(',') as Method[] })}
         data={ordersWith(action.methods).map((methods) => ({ value: methods.join(), label: named(methods) }))}
       />
       <OptionSelect

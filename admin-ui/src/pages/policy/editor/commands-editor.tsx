@@ -1,10 +1,12 @@
 /** Edits subject commands: the name that rules use, and the keywords that senders type for it. */
+
 import { Group, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
 import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { type FieldProps, TextField } from '../../../components/fields.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
 import { Card } from '../../../components/layout.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
@@ -15,17 +17,12 @@ import { withOptional } from './shared-fields.tsx';
 type Commands = RuleSet['commands'];
 const COMMAND_NAME = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a command name.
 
-export function CommandsEditor({
-  commands,
-  onChange,
-}: {
-  commands: Commands;
-  onChange(commands: Commands): void;
-}) {
+export function CommandsEditor({ value: commands, onChange }: FieldProps<Commands>) {
   const { t } = useTranslation();
   const form = useForm({ word: '' });
   const { word } = form.values;
-  const builtIn = useBuiltInCommands();
+  const { field } = useConditionKinds().command;
+  const builtIn: readonly string[] = field.type === 'command' ? field.own : [];
   const valid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
   const added = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
@@ -38,23 +35,32 @@ export function CommandsEditor({
       <Hint>
         {t('commands.text')} {t('commands.several')}
       </Hint>
-      <BuiltInCommands commands={commands} onChange={onChange} />
+      {builtIn.map((name) => (
+        <CommandRow
+          key={name}
+          name={name}
+          words={commands[name] ?? name}
+          onChange={(words) => {
+            const { [name]: _, ...others } = commands;
+            onChange(words === name ? others : { ...commands, [name]: words });
+          }}
+        >
+          <Hint>{t(`commands.own.${name}`)}</Hint>
+        </CommandRow>
+      ))}
       {added.map(([name, written]) => (
-        <Group key={name} gap="sm">
-          <RowTitle w={140} truncate>
-            {name}
-          </RowTitle>
-          <CommandWords
-            label={t('commands.written', { name })}
-            words={written}
-            onChange={(words) => onChange({ ...commands, [name]: words })}
-          />
+        <CommandRow
+          key={name}
+          name={name}
+          words={written}
+          onChange={(words) => onChange({ ...commands, [name]: words })}
+        >
           <IconButton
             icon={IconTrash}
             label={t('commands.remove', { name })}
             onClick={() => onChange(withOptional(commands, name, ''))}
           />
-        </Group>
+        </CommandRow>
       ))}
       <InlineForm onSubmit={add}>
         <TextInput
@@ -70,9 +76,10 @@ export function CommandsEditor({
   );
 }
 
-interface CommandWordsProps {
-  readonly label: string;
+interface CommandRowProps {
+  readonly name: string;
   readonly words: string | readonly string[];
+  readonly children: ReactNode;
   onChange(words: string | string[]): void;
 }
 
@@ -83,48 +90,23 @@ function parseKeywords(text: string): string | string[] {
 }
 
 /** Keeps the text as typed, so that a trailing comma can start the next keyword. */
-function CommandWords({ label, words, onChange }: CommandWordsProps) {
+function CommandRow({ name, words, children, onChange }: CommandRowProps) {
+  const { t } = useTranslation();
   const [text, setText] = useState(() => [words].flat().join(', '));
   return (
-    <TextInput
-      aria-label={label}
-      value={text}
-      onChange={(event) => {
-        setText(event.currentTarget.value);
-        onChange(parseKeywords(event.currentTarget.value));
-      }}
-    />
-  );
-}
-
-/** The names of the built-in subject commands. */
-function useBuiltInCommands(): readonly string[] {
-  const { field } = useConditionKinds().command;
-  return field.type === 'command' ? field.own : [];
-}
-
-function BuiltInCommands({
-  commands,
-  onChange,
-}: {
-  readonly commands: Commands;
-  onChange(commands: Commands): void;
-}) {
-  const { t } = useTranslation();
-  return useBuiltInCommands().map((name) => (
-    <Group key={name} gap="sm">
+    <Group gap="sm">
       <RowTitle w={140} truncate>
         {name}
       </RowTitle>
-      <CommandWords
-        label={t('commands.written', { name })}
-        words={commands[name] ?? name}
-        onChange={(written) => {
-          const { [name]: _, ...others } = commands;
-          onChange(written === name ? others : { ...commands, [name]: written });
+      <TextField
+        aria-label={t('commands.written', { name })}
+        value={text}
+        onChange={(typed) => {
+          setText(typed);
+          onChange(parseKeywords(typed));
         }}
       />
-      <Hint>{t(`commands.own.${name}`)}</Hint>
+      {children}
     </Group>
-  ));
+  );
 }

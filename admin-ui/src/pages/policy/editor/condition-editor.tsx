@@ -1,9 +1,11 @@
 /** Edits one condition: its kind and operand or, for a group, its nested conditions. */
-import { Group, NativeSelect, Stack } from '@mantine/core';
+
+import { Group, Stack } from '@mantine/core';
 import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Condition } from '../../../api/types.ts';
 import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import {
   type Group as ConditionGroup,
   type ConditionKind,
@@ -42,10 +44,10 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
     else onChange(conditionOf(next, kind === 'all' || kind === 'any' ? value : [condition]));
   };
   const kindSelect = (
-    <NativeSelect
+    <SelectField
       aria-label={t('condition.kind')}
       value={kind}
-      onChange={(event) => choose(event.currentTarget.value as ConditionKind)}
+      onChange={choose}
       data={[
         ...Object.keys(kinds).map((k) => ({ value: k, label: conditionText(t, `${k}.name`) })),
         ...GROUPS.map((k) => ({ value: k, label: t(`condition.${k}`) })),

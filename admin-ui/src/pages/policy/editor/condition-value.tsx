@@ -1,7 +1,7 @@
 /** The operand field for each kind of condition. */
-import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
+import { Group, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { NumberField } from '../../../components/fields.tsx';
+import { type FieldProps, NumberField, SelectField, TextField } from '../../../components/fields.tsx';
 import { splitList } from '../../../components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import {
@@ -14,12 +14,10 @@ import { useListNames } from './rule-set-names.ts';
 import { withOptional } from './shared-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
 
-interface ConditionValueProps {
+interface ConditionValueProps extends FieldProps<unknown> {
   readonly field: ConditionField;
   readonly kind: SingleKind;
-  readonly value: unknown;
   readonly commands: readonly string[];
-  onChange(value: unknown): void;
 }
 
 const MEGABYTE = 1024 * 1024;
@@ -42,10 +40,10 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
       return null;
     case 'choice':
       return (
-        <NativeSelect
+        <SelectField
           aria-label={label}
           value={String(value)}
-          onChange={(event) => onChange(event.currentTarget.value)}
+          onChange={onChange}
           data={field.options.map((option) => ({
             value: option,
             label: conditionText(t, `${kind}.labels.${option}`),
@@ -54,10 +52,10 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
       );
     case 'yesno':
       return (
-        <NativeSelect
+        <SelectField
           aria-label={label}
           value={value === true ? 'yes' : 'no'}
-          onChange={(event) => onChange(event.currentTarget.value === 'yes')}
+          onChange={(choice) => onChange(choice === 'yes')}
           data={[
             { value: 'yes', label: t('yes') },
             { value: 'no', label: t('no') },
@@ -66,21 +64,15 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
       );
     case 'command':
       return (
-        <NativeSelect
+        <SelectField
           aria-label={label}
           value={String(value)}
-          onChange={(event) => onChange(event.currentTarget.value)}
+          onChange={onChange}
           data={[...new Set(['', ...field.own, ...commands])]}
         />
       );
     case 'text':
-      return (
-        <TextInput
-          aria-label={label}
-          value={String(value)}
-          onChange={(event) => onChange(event.currentTarget.value)}
-        />
-      );
+      return <TextField aria-label={label} value={String(value)} onChange={onChange} />;
     case 'time':
       return <TimeValue weekdays={field.weekdays} value={value as Time} onChange={onChange} />;
     case 'texts':
@@ -139,7 +131,7 @@ export interface Attachment {
   readonly countOver?: number;
 }
 
-function AttachmentValue({ value, onChange }: { value: Attachment; onChange(value: Attachment): void }) {
+function AttachmentValue({ value, onChange }: FieldProps<Attachment>) {
   const { t } = useTranslation();
   /** An empty field imposes no constraint. With no constraints, any attachment matches. */
   const update = (name: 'name' | 'type', text: string): void => {
@@ -149,17 +141,17 @@ function AttachmentValue({ value, onChange }: { value: Attachment; onChange(valu
   };
   return (
     <Group gap="xs">
-      <TextInput
+      <TextField
         aria-label={t('condition.attachmentName')}
         placeholder={t('condition.attachmentName')}
         value={value.name ?? ''}
-        onChange={(event) => update('name', event.currentTarget.value)}
+        onChange={(input) => update('name', input)}
       />
-      <TextInput
+      <TextField
         aria-label={t('condition.attachmentType')}
         placeholder={t('condition.attachmentType')}
         value={value.type ?? ''}
-        onChange={(event) => update('type', event.currentTarget.value)}
+        onChange={(input) => update('type', input)}
       />
     </Group>
   );
@@ -170,21 +162,21 @@ interface Header {
   readonly matches?: string;
 }
 
-function HeaderValue({ value, onChange }: { value: Header; onChange(value: Header): void }) {
+function HeaderValue({ value, onChange }: FieldProps<Header>) {
   const { t } = useTranslation();
   const { name, matches } = value;
   return (
     <Group gap="xs">
-      <TextInput
+      <TextField
         aria-label={t('condition.headerName')}
         value={name}
-        onChange={(event) => onChange({ ...value, name: event.currentTarget.value })}
+        onChange={(input) => onChange({ ...value, name: input })}
       />
-      <TextInput
+      <TextField
         aria-label={t('condition.headerMatches')}
         placeholder={t('condition.headerMatches')}
         value={matches ?? ''}
-        onChange={(event) => onChange(withOptional(value, 'matches', event.currentTarget.value))}
+        onChange={(input) => onChange(withOptional(value, 'matches', input))}
       />
     </Group>
   );

@@ -1,8 +1,10 @@
 /** The operand fields of directory conditions: a group, or an attribute and its values. Known names are suggested. */
-import { Autocomplete, Group, NativeSelect, TagsInput } from '@mantine/core';
+
+import { Autocomplete, Group, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { directoryNamesQuery } from '../../../api/queries.ts';
+import { type FieldProps, SelectField } from '../../../components/fields.tsx';
 import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './rule-set-names.ts';
 
@@ -20,16 +22,11 @@ export interface AttributeCondition {
   readonly matches: Patterns;
 }
 
-interface ValueProps<Value> {
-  readonly value: Value;
-  onChange(value: Value): void;
-}
-
 const ANY = '*';
 
 const useNames = () => useQuery(directoryNamesQuery).data;
 
-export function GroupValue({ value, onChange }: ValueProps<GroupCondition>) {
+export function GroupValue({ value, onChange }: FieldProps<GroupCondition>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
@@ -44,7 +41,7 @@ export function GroupValue({ value, onChange }: ValueProps<GroupCondition>) {
   );
 }
 
-export function AttributeValue({ value, onChange }: ValueProps<AttributeCondition>) {
+export function AttributeValue({ value, onChange }: FieldProps<AttributeCondition>) {
   const { t } = useTranslation();
   const attributes = useNames()?.attributes ?? [];
   const attribute = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
@@ -67,19 +64,12 @@ export function AttributeValue({ value, onChange }: ValueProps<AttributeConditio
   );
 }
 
-interface WhoSelectProps {
-  readonly kind: 'group' | 'attribute';
-  readonly value: Who;
-  onChange(value: Who): void;
-}
-
-function WhoSelect({ kind, value, onChange }: WhoSelectProps) {
+function WhoSelect({ kind, ...field }: FieldProps<Who> & { kind: 'group' | 'attribute' }) {
   const { t } = useTranslation();
   return (
-    <NativeSelect
+    <SelectField
       aria-label={t('condition.value')}
-      value={value}
-      onChange={(event) => onChange(event.currentTarget.value as Who)}
+      {...field}
       data={(['sender', 'recipient'] as const).map((who) => ({
         value: who,
         label: conditionText(t, `${kind}.of.${who}`),
@@ -88,11 +78,9 @@ function WhoSelect({ kind, value, onChange }: WhoSelectProps) {
   );
 }
 
-interface NamePatternsProps {
+interface NamePatternsProps extends FieldProps<Patterns> {
   readonly label: string;
   readonly known: readonly string[];
-  readonly value: Patterns;
-  onChange(value: Patterns): void;
 }
 
 function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {

@@ -1,9 +1,11 @@
 /** Edits one pass of a rule: its actions in order, and where its copy is delivered. */
-import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
+
+import { Group, Stack } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Action, Pass } from '../../../api/types.ts';
 import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
+import { SelectField, TextField } from '../../../components/fields.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
 import { withOptional } from './shared-fields.tsx';
@@ -50,12 +52,10 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
           {pass.actions.map((action, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: actions are identified only by position.
             <Group key={index} gap="xs">
-              <NativeSelect
+              <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}
-                onChange={(event) =>
-                  withActions(pass.actions.with(index, ACTIONS[event.currentTarget.value as Action['do']]))
-                }
+                onChange={(choice) => withActions(pass.actions.with(index, ACTIONS[choice as Action['do']]))}
                 data={ACTION_NAMES.map((name) => ({ value: name, label: t(`action.${name}`) }))}
               />
               <ActionFields
@@ -77,11 +77,11 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
           >
             {t('action.add')}
           </SubtleButton>
-          <TextInput
+          <TextField
             label={t('rules.deliverTo')}
             description={t('rules.deliverToHelp')}
             value={pass.deliverTo ?? ''}
-            onChange={(event) => onChange(withOptional(pass, 'deliverTo', event.currentTarget.value.trim()))}
+            onChange={(input) => onChange(withOptional(pass, 'deliverTo', input.trim()))}
           />
         </Stack>
       </div>

@@ -1,8 +1,10 @@
 /** Edits one rule: its name, condition and passes. */
-import { Group, Stack, TextInput } from '@mantine/core';
+
+import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
 import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { TextField } from '../../../components/fields.tsx';
 import { Problems, RowTitle } from '../../../components/text.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { PassEditor } from './pass-editor.tsx';
@@ -21,11 +23,11 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
   const { t } = useTranslation();
   return (
     <Stack gap="md">
-      <TextInput
+      <TextField
         label={t('rules.name')}
         value={rule.name}
         maxLength={200}
-        onChange={(event) => onChange({ ...rule, name: event.currentTarget.value })}
+        onChange={(input) => onChange({ ...rule, name: input })}
         autoFocus
       />
       <fieldset className="sg-fieldset" aria-label={t('rules.when')}>

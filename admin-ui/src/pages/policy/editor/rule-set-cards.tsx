@@ -33,6 +33,10 @@ function uniqueName(book: RuleSet, baseName: string): string {
   return name;
 }
 
+const ICONS = { edit: IconPencil, up: IconArrowUp, down: IconArrowDown, copy: IconCopy, remove: IconTrash };
+type RuleTool = keyof typeof ICONS;
+const TOOLS = Object.keys(ICONS) as RuleTool[];
+
 const NO_PROBLEMS: readonly string[] = [];
 
 function problemsByRule(problems: readonly SourceProblem[]): ReadonlyMap<number, readonly string[]> {
@@ -157,10 +161,10 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
           setOpen(null); // The indexes of the other rules have shifted.
         }}
       />
-      <CommandsEditor commands={book.commands} onChange={set('commands')} />
+      <CommandsEditor value={book.commands} onChange={set('commands')} />
       <RuleSetSwitch
         texts="commandsMayUnprotect"
-        isOn={book.commandsMayUnprotect ?? false}
+        value={book.commandsMayUnprotect ?? false}
         onChange={set('commandsMayUnprotect')}
       />
       <NamesEditor
@@ -175,11 +179,11 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         problems={problemsOf('days', problems)}
         onChange={(days) => onChange((current) => withNames(current, 'days', days))}
       />
-      <RuleSetSwitch texts="autocrypt" isOn={book.autocrypt ?? true} onChange={set('autocrypt')} />
-      <RuleSetSwitch texts="detachKeys" isOn={book.detachKeys ?? false} onChange={set('detachKeys')} />
-      <MeetingRequestsOption form={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
-      <WinmailOption chosen={book.unpackWinmail} onChange={set('unpackWinmail')} />
-      <WeakCiphersEditor ciphers={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
+      <RuleSetSwitch texts="autocrypt" value={book.autocrypt ?? true} onChange={set('autocrypt')} />
+      <RuleSetSwitch texts="detachKeys" value={book.detachKeys ?? false} onChange={set('detachKeys')} />
+      <MeetingRequestsOption value={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
+      <WinmailOption value={book.unpackWinmail} onChange={set('unpackWinmail')} />
+      <WeakCiphersEditor value={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
     </Stack>
   );
 }
@@ -192,53 +196,25 @@ interface RuleSetCardProps {
   onTool(tool: RuleTool, index: number): void;
 }
 
-/** A collapsed rule, which re-renders only when it changes. */
+/** A collapsed rule with its toolbar, which re-renders only when it changes. */
 const RuleSetCard = memo(function RuleSetCard({ rule, index, isLast, problems, onTool }: RuleSetCardProps) {
-  const disabledTools: RuleTool[] = [
-    ...(index === 0 ? ['up' as const] : []),
-    ...(isLast ? ['down' as const] : []),
-  ];
-  return (
-    <RuleCard
-      rule={rule}
-      number={index + 1}
-      problems={problems}
-      aside={<RuleTools rule={rule.name} disabled={disabledTools} onTool={(tool) => onTool(tool, index)} />}
-    />
-  );
-});
-
-const ICONS = { edit: IconPencil, up: IconArrowUp, down: IconArrowDown, copy: IconCopy, remove: IconTrash };
-type RuleTool = keyof typeof ICONS;
-const TOOLS = Object.keys(ICONS) as RuleTool[];
-
-interface RuleToolsProps {
-  readonly rule: string;
-  readonly disabled: readonly RuleTool[];
-  onTool(tool: RuleTool): void;
-}
-
-/** The toolbar of a rule: edit, move, copy and remove. */
-function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
   const { t } = useTranslation();
-  return (
+  const tools = (
     <Group gap={2} wrap="nowrap">
-      {TOOLS.map((tool) => {
-        const Icon = ICONS[tool];
-        return (
-          <IconButton
-            key={tool}
-            icon={Icon}
-            label={t(`rules.tool.${tool}`, { rule })}
-            data-tool={tool}
-            disabled={disabled.includes(tool)}
-            onClick={() => onTool(tool)}
-          />
-        );
-      })}
+      {TOOLS.map((tool) => (
+        <IconButton
+          key={tool}
+          icon={ICONS[tool]}
+          label={t(`rules.tool.${tool}`, { rule: rule.name })}
+          data-tool={tool}
+          disabled={(tool === 'up' && index === 0) || (tool === 'down' && isLast)}
+          onClick={() => onTool(tool, index)}
+        />
+      ))}
     </Group>
   );
-}
+  return <RuleCard rule={rule} number={index + 1} problems={problems} aside={tools} />;
+});
 
 const meetingRule = (name: string): Rule => ({
   name,

@@ -1,25 +1,23 @@
 /** Settings that apply to the whole rule set. */
-import { Checkbox, Group, NativeSelect, Radio, Stack, Switch } from '@mantine/core';
+
+import { Checkbox, Group, Radio, Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
+import { type FieldProps, SelectField } from '../../../components/fields.tsx';
 import { Card, Surface } from '../../../components/layout.tsx';
 import { Hint } from '../../../components/text.tsx';
 
-interface RuleSetSwitchProps {
-  readonly texts: 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';
-  readonly isOn: boolean;
-  onChange(isOn: boolean): void;
-}
+type SwitchName = 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';
 
 /** An on/off option of the rule set, with its explanation. */
-export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
+export function RuleSetSwitch({ texts, value, onChange }: FieldProps<boolean> & { texts: SwitchName }) {
   const { t } = useTranslation();
   return (
     <Card title={t(`${texts}.title`)}>
       <Hint>{t(`${texts}.text`)}</Hint>
       <Switch
         label={t(`${texts}.on`)}
-        checked={isOn}
+        checked={value}
         onChange={(event) => onChange(event.currentTarget.checked)}
       />
     </Card>
@@ -29,36 +27,23 @@ export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
 type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
 const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
 
-interface MeetingRequestsOptionProps {
-  readonly form: MeetingForm;
-  onChange(form: MeetingForm): void;
-}
-
 /** Limits the protection that any rule applies to meeting requests. */
-export function MeetingRequestsOption({ form, onChange }: MeetingRequestsOptionProps) {
+export function MeetingRequestsOption(props: FieldProps<MeetingForm>) {
   const { t } = useTranslation();
   return (
     <Card title={t('meetingRequests.title')}>
       <Hint>{t('meetingRequests.text')}</Hint>
-      <NativeSelect
+      <SelectField
         label={t('meetingRequests.label')}
-        value={form}
-        onChange={(event) => onChange(event.currentTarget.value as MeetingForm)}
+        {...props}
         data={FORMS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
       />
     </Card>
   );
 }
 
-type WinmailMode = RuleSet['unpackWinmail'];
-
-interface WinmailOptionProps {
-  readonly chosen: WinmailMode;
-  onChange(chosen: WinmailMode): void;
-}
-
 /** Chooses when Outlook's `winmail.dat` is unpacked. */
-export function WinmailOption({ chosen, onChange }: WinmailOptionProps) {
+export function WinmailOption({ value: chosen, onChange }: FieldProps<RuleSet['unpackWinmail']>) {
   const { t } = useTranslation();
   return (
     <Surface title={t('unpackWinmail.title')}>
@@ -82,13 +67,8 @@ type WeakCiphers = NonNullable<RuleSet['weakCiphers']>;
 
 const CIPHERS: WeakCiphers = ['3des', 'rc2', 'rc4', 'des'];
 
-interface WeakCiphersEditorProps {
-  readonly ciphers: WeakCiphers;
-  onChange(ciphers: WeakCiphers): void;
-}
-
 /** Chooses which broken S/MIME ciphers are still accepted for decryption. */
-export function WeakCiphersEditor({ ciphers, onChange }: WeakCiphersEditorProps) {
+export function WeakCiphersEditor({ value: ciphers, onChange }: FieldProps<WeakCiphers>) {
   const { t } = useTranslation();
   return (
     <Card title={t('weakCiphers.title')}>

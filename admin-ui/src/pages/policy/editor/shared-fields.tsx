@@ -1,26 +1,21 @@
 /** Fields that several actions share. */
-import { Group, NativeSelect, TextInput } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
-import { NumberField } from '../../../components/fields.tsx';
+import { type FieldProps, NumberField, SelectField, TextField } from '../../../components/fields.tsx';
 import { splitList } from '../../../components/use-form.ts';
 
 type KeyKind = 'smime' | 'openpgp';
 const KEY_KINDS: readonly (readonly KeyKind[])[] = [['smime', 'openpgp'], ['smime'], ['openpgp']];
 
-interface KeyKindsProps {
-  readonly kinds: readonly KeyKind[];
-  onChange(kinds: KeyKind[]): void;
-}
-
-export function KeyKinds({ kinds, onChange }: KeyKindsProps) {
+export function KeyKinds({ value: kinds, onChange }: FieldProps<KeyKind[]>) {
   const { t } = useTranslation();
   return (
-    <NativeSelect
+    <SelectField
       aria-label={t('action.field.kinds')}
       value={kinds.join()}
-      onChange={(event) => onChange(event.currentTarget.value.split(',') as KeyKind[])}
+      onChange={(choice) => onChange(choice.split(',') as KeyKind[])}
       data={KEY_KINDS.map((some) => ({
         value: some.join(),
         label: some.map((kind) => t(`technology.${kind}`)).join(', '),
@@ -29,38 +24,31 @@ export function KeyKinds({ kinds, onChange }: KeyKindsProps) {
   );
 }
 
-interface AddressesFieldProps {
-  readonly addresses: readonly string[];
-  onChange(addresses: string[]): void;
-}
-
 /** Keeps the text as typed, so that a trailing comma is not lost. */
-export function AddressesField({ addresses, onChange }: AddressesFieldProps) {
+export function AddressesField({ value: addresses, onChange }: FieldProps<string[]>) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState(addresses.join(', '));
   return (
-    <TextInput
+    <TextField
       aria-label={t('action.field.to')}
       placeholder={t('action.field.to')}
       miw={260}
       // The text is stale if another action has moved into this position.
       value={splitList(typed).join() === addresses.join() ? typed : addresses.join(', ')}
-      onChange={(event) => {
-        setTyped(event.currentTarget.value);
-        onChange(splitList(event.currentTarget.value));
+      onChange={(input) => {
+        setTyped(input);
+        onChange(splitList(input));
       }}
     />
   );
 }
 
-type LinkFilesAction = Extract<Action, { do: 'linkFiles' }>;
-
-interface LinkFilesProps {
-  readonly action: LinkFilesAction;
+export interface ActionProps<Kind extends Action['do'] = Action['do']> {
+  readonly action: Extract<Action, { do: Kind }>;
   onChange(action: Action): void;
 }
 
-export function LinkFilesFields({ action, onChange }: LinkFilesProps) {
+export function LinkFilesFields({ action, onChange }: ActionProps<'linkFiles'>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
@@ -86,24 +74,21 @@ export function LinkFilesFields({ action, onChange }: LinkFilesProps) {
   );
 }
 
-type VerifyAction = Extract<Action, { do: 'verify' }>;
 /** Maps the select's string values to the action's values. */
-const TAG_SUBJECT: Readonly<Record<string, VerifyAction['tagSubject']>> = {
+const TAG_SUBJECT: Readonly<Record<string, Extract<Action, { do: 'verify' }>['tagSubject']>> = {
   problems: 'problems',
   true: true,
   false: false,
 };
 
-export function VerifyFields({ action, onChange }: { action: VerifyAction; onChange(action: Action): void }) {
+export function VerifyFields({ action, onChange }: ActionProps<'verify'>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
-      <NativeSelect
+      <SelectField
         aria-label={t('action.field.tagSubject')}
         value={String(action.tagSubject)}
-        onChange={(event) =>
-          onChange({ ...action, tagSubject: TAG_SUBJECT[event.currentTarget.value] ?? false })
-        }
+        onChange={(choice) => onChange({ ...action, tagSubject: TAG_SUBJECT[choice] ?? false })}
         data={Object.keys(TAG_SUBJECT).map((value) => ({ value, label: t(`tagSubject.${value}`) }))}
       />
       <OptionSelect
@@ -117,7 +102,7 @@ export function VerifyFields({ action, onChange }: { action: VerifyAction; onCha
   );
 }
 
-interface OptionSelectProps<Value> {
+interface OptionSelectProps<Value> extends FieldProps<Value> {
   /** The label's translation key, under `action.field`. */
   readonly name: string;
   /** The prefix of the option labels' translation keys. */
@@ -125,24 +110,15 @@ interface OptionSelectProps<Value> {
   /** The translation key of the empty option, under `texts`. */
   readonly unset?: string;
   readonly options: readonly Value[];
-  readonly value: Value;
-  onChange(value: Value): void;
 }
 
-export function OptionSelect<Value extends string>({
-  name,
-  texts,
-  unset,
-  options,
-  value,
-  onChange,
-}: OptionSelectProps<Value>) {
+export function OptionSelect<Value extends string>(props: OptionSelectProps<Value>) {
+  const { name, texts, unset, options, ...field } = props;
   const { t } = useTranslation();
   return (
-    <NativeSelect
+    <SelectField
       aria-label={t(`action.field.${name}`)}
-      value={value}
-      onChange={(event) => onChange(event.currentTarget.value as Value)}
+      {...field}
       data={options.map((option: string) => ({ value: option, label: t(`${texts}.${option || unset}`) }))}
     />
   );

@@ -1,6 +1,8 @@
 /** The operand fields of a condition on the time of arrival. An empty field imposes no constraint. */
-import { Autocomplete, Checkbox, Group, NativeSelect, Stack, TextInput } from '@mantine/core';
+
+import { Autocomplete, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { type FieldProps, SelectField, TextField } from '../../../components/fields.tsx';
 import { useDayNames } from './rule-set-names.ts';
 import { weekdayName } from './weekday-name.ts';
 
@@ -13,17 +15,11 @@ export interface Time {
   readonly zone: string;
 }
 
-interface TimeValueProps {
-  readonly weekdays: readonly string[];
-  readonly value: Time;
-  onChange(value: Time): void;
-}
-
 const ZONES = Intl.supportedValuesOf('timeZone');
 const ZONES_SHOWN_MAX = 20;
 const FIELD_WIDTH = 260; // Wide enough for the placeholder example.
 
-export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
+export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { weekdays: readonly string[] }) {
   const { t, i18n } = useTranslation();
   const dayNames = useDayNames();
   const update = (name: keyof Time, input: string | string[]): void => {
@@ -31,12 +27,12 @@ export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
     onChange((input.length === 0 ? others : { ...others, [name]: input }) as Time);
   };
   const textField = (name: 'hours' | 'from' | 'until') => (
-    <TextInput
+    <TextField
       aria-label={t(`condition.${name}`)}
       placeholder={t(`condition.${name}`)}
       w={FIELD_WIDTH}
       value={value[name] ?? ''}
-      onChange={(event) => update(name, event.currentTarget.value)}
+      onChange={(input) => update(name, input)}
     />
   );
   return (
@@ -59,10 +55,10 @@ export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
       </Checkbox.Group>
       <Group gap="xs">
         {textField('hours')}
-        <NativeSelect
+        <SelectField
           aria-label={t('condition.days')}
           value={value.days ?? ''}
-          onChange={(event) => update('days', event.currentTarget.value)}
+          onChange={(choice) => update('days', choice)}
           data={[{ value: '', label: t('condition.anyDay') }, ...dayNames]}
         />
       </Group>

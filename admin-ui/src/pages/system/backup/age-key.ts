@@ -10,18 +10,8 @@ function bech32(prefix: string, octets: Uint8Array): string {
   const words = (bits.match(/.{1,5}/g) ?? []).map((word) => Number.parseInt(word.padEnd(5, '0'), 2));
   const codes = [...prefix].map((char) => char.charCodeAt(0));
   let sum = 1;
-  for (const word of [
-    ...codes.map((c) => c >> 5),
-    0,
-    ...codes.map((c) => c & 31),
-    ...words,
-    0,
-    0,
-    0,
-    0,
-    0,
-    0,
-  ]) {
+  const expandedPrefix = [...codes.map((c) => c >> 5), 0, ...codes.map((c) => c & 31)];
+  for (const word of [...expandedPrefix, ...words, 0, 0, 0, 0, 0, 0]) {
     const top = sum >> 25;
     sum = GENERATOR.reduce(
       (all, one, at) => ((top >> at) & 1 ? all ^ one : all),

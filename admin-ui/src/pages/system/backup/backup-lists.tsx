@@ -6,7 +6,7 @@ import { api } from '../../../api/client.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { formatBytes, formatDateTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { ListCard, RowList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, Hint, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { detailOf } from './backup-status.tsx';
@@ -41,20 +41,18 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
     );
   };
   return (
-    <Surface title={t('backup.runs')} flush>
-      <RowList
-        name={t('backup.runs')}
-        rows={runs}
-        columns={[
-          { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
-          { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
-          { label: t('backup.column.result'), value: outcomeLabel, filter: true },
-          { label: t('backup.column.size'), value: sizeOf },
-          { label: t('backup.column.file'), value: (run) => run.name },
-        ]}
-        renderRow={renderRow}
-      />
-    </Surface>
+    <ListCard
+      title={t('backup.runs')}
+      rows={runs}
+      columns={[
+        { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
+        { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
+        { label: t('backup.column.result'), value: outcomeLabel, filter: true },
+        { label: t('backup.column.size'), value: sizeOf },
+        { label: t('backup.column.file'), value: (run) => run.name },
+      ]}
+      renderRow={renderRow}
+    />
   );
 }
 

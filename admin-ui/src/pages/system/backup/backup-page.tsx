@@ -7,7 +7,7 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, CopyTextButton } from '../../../components/buttons.tsx';
 import { saveFile } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { Card, EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, LongText } from '../../../components/text.tsx';
@@ -22,17 +22,22 @@ export function BackupPage() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useBackups();
-  const [open, setOpen] = useState<'plan' | 'start' | null>(null);
+  const [editing, setEditing] = useState(false);
   const plan = query.data?.plan ?? null;
   const edit = can('backups.set') && (
-    <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setOpen('plan')}>
+    <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setEditing(true)}>
       {t(plan ? 'backup.change' : 'backup.setUp')}
     </Button>
   );
   const start = (
-    <Button disabled={Boolean(query.data?.running)} onClick={() => setOpen('start')}>
-      {t('backup.now')}
-    </Button>
+    <ReasonButton
+      button={<Button disabled={Boolean(query.data?.running)}>{t('backup.now')}</Button>}
+      title={t('backup.now')}
+      explanation={t('backup.nowText')}
+      action={t('backup.begin')}
+      onConfirm={(reason) => api.backups.start.mutate({ reason })}
+      invalidates={[BACKUPS_KEY]}
+    />
   );
   return (
     <>
@@ -66,16 +71,7 @@ export function BackupPage() {
           </Stack>
         )}
       </QueryResult>
-      {open === 'plan' && <PlanDialog plan={plan} onClose={() => setOpen(null)} />}
-      <ReasonDialog
-        opened={open === 'start'}
-        title={t('backup.now')}
-        explanation={t('backup.nowText')}
-        action={t('backup.begin')}
-        onClose={() => setOpen(null)}
-        onConfirm={(reason) => api.backups.start.mutate({ reason })}
-        invalidates={[BACKUPS_KEY]}
-      />
+      {editing && <PlanDialog plan={plan} onClose={() => setEditing(false)} />}
     </>
   );
 }

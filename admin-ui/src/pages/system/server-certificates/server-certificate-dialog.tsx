@@ -24,7 +24,6 @@ const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 function useDialogProps({ row, method, onClose, onDone }: DialogProps) {
   const { t } = useTranslation();
   return {
-    opened: true,
     title: `${t(`servers.name.${row.server}`)}: ${t(`servers.${method}.action`)}`,
     explanation: t(`servers.${method}.text`),
     action: t(`servers.${method}.confirm`),

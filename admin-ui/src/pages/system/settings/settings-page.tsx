@@ -6,8 +6,8 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { PageHeader } from '../../../components/layout.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
@@ -82,9 +82,7 @@ function Entries({ state }: { state: SettingsState }) {
         <Notice tone="warn">{t('settings.pending', { names: pending.join(', ') })}</Notice>
       )}
       <LongText>{t('settings.whose', { node, file })}</LongText>
-      <Surface flush>
-        <RowList name={t('settings.title')} rows={state.entries} columns={columns} renderRow={renderRow} />
-      </Surface>
+      <ListCard name={t('settings.title')} rows={state.entries} columns={columns} renderRow={renderRow} />
       {chosen && <EntryDialog entry={chosen} onClose={() => setChosen(null)} />}
     </Stack>
   );

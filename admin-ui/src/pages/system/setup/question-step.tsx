@@ -1,9 +1,9 @@
 /** One question of the setup wizard, with its fields and an optional test. */
-import { Button, Group, TextInput } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { RadioGroupField } from '../../../components/fields.tsx';
+import { RadioGroupField, TextField } from '../../../components/fields.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -21,11 +21,11 @@ function Field({ name, value, onChange }: { name: string; value: string; onChang
     return <RadioGroupField label={label} value={value} choices={labels} onChange={onChange} />;
   }
   return (
-    <TextInput
+    <TextField
       label={label}
       description={t(`setup.help.${name}`)}
       value={value}
-      onChange={(event) => onChange(event.currentTarget.value)}
+      onChange={onChange}
       required={name !== 'partner'}
       {...(/port$/i.test(name) && { inputMode: 'numeric', pattern: '[0-9]{1,5}' })}
       spellCheck={false}

@@ -83,7 +83,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
           {t('directories.step', { at: stepIndex + 1, of: STEPS.length + 1 })}:{' '}
           {t(`directories.steps.${step}`)}
         </RowTitle>
-        <Step key={step} form={form} isNew={isNew} lastTest={test.data ?? null} />
+        <Step key={step} form={form} isNew={isNew} />
         {TESTABLE_STEPS.includes(step) && (
           <>
             <ActionButton action={test} disabled={!isReady}>

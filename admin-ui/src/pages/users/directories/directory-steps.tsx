@@ -3,12 +3,13 @@ import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { directoryNamesQuery } from '../../../api/queries.ts';
-import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
+import type { DirectorySettings } from '../../../api/types.ts';
 import {
   changedUser,
   NumberField,
   RadioGroupField,
   StartTlsField,
+  TextField,
   TrustedCaField,
 } from '../../../components/fields.tsx';
 import type { Form } from '../../../components/use-form.ts';
@@ -17,8 +18,6 @@ import { hostOf, isServer, serverOf } from './new-directory.ts';
 export interface StepProps {
   readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
-  /** The result of the last test, or null if these settings have not been tested. */
-  readonly lastTest: DirectoryTest | null;
   /** The purpose of a one-time query. Nothing is saved, and only the fields needed for that purpose are shown. */
   readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
 }
@@ -64,7 +63,7 @@ export function BindStep({ form, isNew, once }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
-      <TextInput
+      <TextField
         data-autofocus
         label={t('directories.user')}
         description={!once && t('directories.userHelp')}
@@ -72,7 +71,7 @@ export function BindStep({ form, isNew, once }: StepProps) {
         autoComplete="off"
         maxLength={500}
         value={user?.dn ?? ''}
-        onChange={(event) => form.setValues({ user: changedUser(user, { dn: event.currentTarget.value }) })}
+        onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
       />
       <PasswordInput
         label={t('keyServers.password')}

@@ -49,9 +49,8 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
     setOptions({ ...options, ...next });
     form.setValues({ confirmed: false });
   };
-  const importList = async (reason: string): Promise<void> => {
-    await api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
-  };
+  const importList = async (reason: string) =>
+    api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
   return (
     <ReasonDialog
       title={t('directory.import')}

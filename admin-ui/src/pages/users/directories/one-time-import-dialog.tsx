@@ -37,7 +37,7 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   }
   if (result?.read) return <ImportListDialog read={result.read} onClose={onClose} />;
   if (result?.write) return <WriteDialog {...result.write} onClose={onClose} />;
-  const step: StepProps = { form, isNew: true, lastTest: null, once: purpose };
+  const step: StepProps = { form, isNew: true, once: purpose };
   return (
     <FormDialog
       title={t('once.title')}
