@@ -8,7 +8,7 @@ import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { queryClient } from './api/query-client.ts';
 import { router } from './app/router.tsx';
-import { ThemeProvider } from './app/theme-provider.tsx';
+import { ThemeProvider } from './app/theme.tsx';
 import { keepFocus } from './components/focus.ts';
 import { Toasts } from './components/toast.tsx';
 import { startLanguages } from './locale/languages.ts';

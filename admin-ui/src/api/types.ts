@@ -105,6 +105,7 @@ export type RulesCheck = Awaited<ReturnType<typeof api.door.setRules.mutate>>; /
 export type RulesTestResult = Awaited<ReturnType<typeof api.door.explain.mutate>>[number]; // legacy name
 export type DkimState = Output<typeof api.dkim.state>;
 export type OperatorRow = Output<typeof api.operators.list>[number];
+export type SignInState = Output<typeof api.signIn.state>;
 export type TokenRow = Output<typeof api.tokens.list>[number];
 export type AuditRow = Output<typeof api.audit.events>['rows'][number];
 export type MailboxRow = Output<typeof api.mailbox.list>[number];

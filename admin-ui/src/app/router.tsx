@@ -1,5 +1,6 @@
-/** The UI's routes. Pages are loaded lazily, after sign-in. */
+/** The UI's routes and error pages. Pages are loaded lazily, after sign-in. */
 
+import { Button, Stack } from '@mantine/core';
 import {
   createRootRoute,
   createRoute,
@@ -7,10 +8,13 @@ import {
   lazyRouteComponent as lazy,
   type RouteComponent,
 } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
+import { PageHeader } from '../components/layout.tsx';
+import { ButtonLink } from '../components/links.tsx';
+import { Notice } from '../components/notice.tsx';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { AuthGate } from './auth-gate.tsx';
-import { NotFound, UnexpectedError } from './error-pages.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
@@ -220,4 +224,28 @@ declare module '@tanstack/react-router' {
   interface Register {
     router: typeof router;
   }
+}
+
+function NotFound() {
+  const { t } = useTranslation();
+  return (
+    <PageHeader
+      title={t('notFound.title')}
+      lead={t('notFound.text')}
+      actions={<ButtonLink to="/">{t('notFound.home')}</ButtonLink>}
+    />
+  );
+}
+
+/** Reports a bug in the UI and offers to reload. */
+function UnexpectedError({ error }: { error: unknown }) {
+  const { t } = useTranslation();
+  return (
+    <Stack p="md" align="flex-start">
+      <Notice tone="bad" title={t('unexpected.title')}>
+        {t('unexpected.text')} ({error instanceof Error ? error.message : String(error)})
+      </Notice>
+      <Button onClick={() => location.reload()}>{t('unexpected.reload')}</Button>
+    </Stack>
+  );
 }

@@ -11,8 +11,7 @@ import { toast } from '../components/toast.tsx';
 import { PasswordForm } from './password-form.tsx';
 import { SessionList } from './session-list.tsx';
 import { TwoFactorSettings } from './two-factor-settings.tsx';
-import { ACCOUNT_KEY } from './use-factors.ts';
-import { useSession } from './use-session.ts';
+import { ACCOUNT_KEY, useSession } from './use-session.ts';
 
 export function AccountPage() {
   const { t } = useTranslation();

@@ -9,8 +9,7 @@ import { ErrorNotice } from '../components/notice.tsx';
 import { BodyText } from '../components/text.tsx';
 import { CredentialsForm } from './credentials-form.tsx';
 import { beginProviderRedirect } from './provider-redirect.ts';
-import { useFactors } from './use-factors.ts';
-import { useSession } from './use-session.ts';
+import { useFactors, useSession } from './use-session.ts';
 
 const POLL_MS = 1_000;
 

@@ -17,8 +17,7 @@ import { BodyText, Caption, Hint, RowTitle } from '../components/text.tsx';
 import { useAction } from '../components/use-action.ts';
 import { useForm } from '../components/use-form.ts';
 import { createPasskey, supportsPasskeys } from './passkeys.ts';
-import { ACCOUNT_KEY, useFactors } from './use-factors.ts';
-import { useSession } from './use-session.ts';
+import { ACCOUNT_KEY, useFactors, useSession } from './use-session.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 

@@ -1,4 +1,4 @@
-/** The signed-in operator and their permissions. */
+/** The signed-in operator, their permissions and their second factors. */
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
 import { api } from '../api/client.ts';
@@ -37,3 +37,9 @@ export function useSignOut(): () => Promise<void> {
     client.setQueryData(SESSION_KEY, null);
   };
 }
+
+/** Covers both factors and sessions, because changing a factor ends some sessions. */
+export const ACCOUNT_KEY = ['account'];
+
+export const useFactors = () =>
+  useQuery({ queryKey: [...ACCOUNT_KEY, 'factors'], queryFn: () => api.session.factors.query() });

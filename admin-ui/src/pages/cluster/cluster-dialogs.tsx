@@ -1,16 +1,20 @@
 /** The dialogs of the Cluster page. */
 
+import { Checkbox, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { approvalPolicyQuery } from '../../api/queries.ts';
 import type { ClusterMember, ClusterStatus } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
-import { RecoverDialog } from './recover-dialog.tsx';
-import { RemoveDialog } from './remove-dialog.tsx';
+import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
+import { StepList } from './operation-progress.tsx';
 import { ReplacementDialog } from './replacement-dialog.tsx';
-import { StepList } from './step-list.tsx';
 import { TokenDialog } from './token-dialog.tsx';
 
 export type ClusterDialog =
@@ -166,4 +170,135 @@ function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
       invalidates={[['cluster']]}
     />
   );
+}
+
+/** Starts a new generation on this gateway after most voters are permanently lost. The operator confirms which members are down. */
+function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): void }) {
+  const { t } = useTranslation();
+  const [dead, setDead] = useState<string[]>([]);
+  const others = status.members.filter(({ isSelf }) => !isSelf);
+  /** An external etcd can lose its data even while all gateways are up. */
+  const isExternal = status.external !== '';
+  const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
+  const form = useForm({ name: '', password: '', code: '' });
+  const policy = useQuery(approvalPolicyQuery);
+  const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
+  return (
+    <ReasonDialog
+      title={t('cluster.recover.title')}
+      explanation={t('cluster.recover.text', { generation: status.generation + 1 })}
+      action={t('cluster.recover.action')}
+      word={self}
+      dangerous
+      blocked={dead.length === 0 && !isExternal}
+      onClose={onClose}
+      onConfirm={(reason) =>
+        api.cluster.recover.mutate({
+          confirmDead: dead,
+          ...(needsApproval && { second: form.values }),
+          reason,
+        })
+      }
+      success={t('cluster.recover.done')}
+      invalidates={[['cluster']]}
+    >
+      <Stack gap="sm">
+        <Notice tone="bad" title={t('cluster.recover.sure')}>
+          {t('cluster.recover.sureText')}
+        </Notice>
+        <Checkbox.Group label={t('cluster.recover.dead')} value={dead} onChange={setDead}>
+          <Stack gap="xs" mt="xs">
+            {others.map(({ node, name, site }) => (
+              <Checkbox key={node} value={node} label={site === '' ? name : `${name} (${site})`} />
+            ))}
+          </Stack>
+        </Checkbox.Group>
+        <BodyText>{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</BodyText>
+        {needsApproval && (
+          <>
+            <TextInput
+              label={t('cluster.recover.second')}
+              description={t('cluster.recover.secondText')}
+              {...form.field('name')}
+              autoComplete="off"
+              required
+            />
+            <TextInput
+              type="password"
+              label={t('cluster.recover.secondPassword')}
+              {...form.field('password')}
+              autoComplete="off"
+              required
+            />
+            <TextInput
+              label={t('secondStep.ofSecond')}
+              autoComplete="off"
+              inputMode="numeric"
+              {...form.field('code')}
+            />
+          </>
+        )}
+      </Stack>
+    </ReasonDialog>
+  );
+}
+
+interface RemoveDialogProps {
+  readonly member: ClusterMember;
+  readonly members: readonly ClusterMember[];
+  /** The cluster uses an external etcd. */
+  readonly isExternal: boolean;
+  onClose(): void;
+}
+
+const VOTERS_OF_PAIR = 3; // Removing one of three voters can leave a voter and a standby.
+
+/** Confirms the permanent removal of a member. The cluster carries it out whether or not the page stays open. */
+function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({ withoutDrain: false, toPair: false });
+  const { withoutDrain, toPair } = form.values;
+  const { name, node, role, alive, isSelf } = member;
+  const isOnline = role !== 'witness' && (alive === true || isSelf);
+  const drains = isOnline && !withoutDrain;
+  const voters = members.filter(({ role }) => role === 'voter').length;
+  const mayBePair = role === 'voter' && voters === VOTERS_OF_PAIR;
+  const steps = stepsOf(member, { isOnline, drains, isExternal });
+  const remove = async (reason: string): Promise<void> => {
+    const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
+    toast(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
+  };
+  return (
+    <ReasonDialog
+      title={t('cluster.remove.title', { name })}
+      explanation={t('cluster.remove.text')}
+      action={t('cluster.remove.action')}
+      word={name}
+      dangerous
+      onClose={onClose}
+      onConfirm={remove}
+      invalidates={[['cluster']]}
+    >
+      <Stack gap="sm">
+        <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
+        {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
+        {mayBePair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
+      </Stack>
+    </ReasonDialog>
+  );
+}
+
+/** The translation keys of the removal's steps, in order. */
+function stepsOf(
+  { role, isSelf }: ClusterMember,
+  { isOnline, drains, isExternal }: { isOnline: boolean; drains: boolean; isExternal: boolean },
+): string[] {
+  const isGateway = role !== 'witness';
+  const messagesStep = drains ? 'drain' : isOnline ? 'later' : 'adopted';
+  return [
+    ...(isGateway ? [messagesStep] : []),
+    isExternal ? 'external' : 'out',
+    ...(isGateway ? ['key'] : []),
+    ...(isSelf ? ['self'] : []),
+  ];
 }

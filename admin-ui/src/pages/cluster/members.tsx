@@ -16,8 +16,8 @@ import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
 import { ConditionNotice } from './condition-notice.tsx';
-import { DrainProgress } from './drain-progress.tsx';
 import { MemberItem } from './member-row.tsx';
+import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
 
 interface MembersProps {

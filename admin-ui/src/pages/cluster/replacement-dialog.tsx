@@ -13,8 +13,7 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
-import { DrainProgress } from './drain-progress.tsx';
-import { StepTimeline } from './step-list.tsx';
+import { DrainProgress, StepTimeline } from './operation-progress.tsx';
 import { JoinToken } from './token-dialog.tsx';
 
 interface ReplacementDialogProps {

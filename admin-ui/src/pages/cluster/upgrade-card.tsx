@@ -16,7 +16,7 @@ import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Hint, LongText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { StepList, StepTimeline } from './step-list.tsx';
+import { StepList, StepTimeline } from './operation-progress.tsx';
 
 const REFRESH_MS = 5_000;
 const ACTIVE_POLL_MS = 2_000;

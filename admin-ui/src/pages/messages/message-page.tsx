@@ -18,8 +18,7 @@ import { describeGateway, SilentNotice, STATE_TONES } from './message-row.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
 import { ReplayCard } from './replay-card.tsx';
-import { StageProgress } from './stage-progress.tsx';
-import { TimelineCard } from './timeline-card.tsx';
+import { StageProgress, TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
 

@@ -1,25 +1,29 @@
 /** The quarantine of all gateways, with filters and bulk actions. */
 
-import { Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
+import { Button, Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import type { QuarantineList, QuarantineRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { EnvelopeLines } from '../../components/envelope-lines.tsx';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { SearchField, SortSelect } from '../../components/fields.tsx';
+import { StackForm } from '../../components/forms.tsx';
 import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
 import type { Column } from '../../components/list-view.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Caption } from '../../components/text.tsx';
-import { type Form, useForm } from '../../components/use-form.ts';
+import { BodyText, Caption } from '../../components/text.tsx';
+import { toast } from '../../components/toast.tsx';
+import { type Form, splitList, useForm } from '../../components/use-form.ts';
 import { CursorList, GapNotices, useCursorPages } from './cursor-list.tsx';
-import { DigestCard } from './digest-card.tsx';
-import { messageColumns } from './message-row.tsx';
+import { EnvelopeLines, messageColumns } from './message-row.tsx';
 import { QuarantineActions } from './quarantine-actions.tsx';
 import './messages.css';
 
@@ -184,5 +188,72 @@ function QuarantineItem({ row, isMarked, mark }: QuarantineItemProps) {
         <Caption long>{row.gateway === '' ? why : `${why} · ${row.gateway}`}</Caption>
       </Link>
     </div>
+  );
+}
+
+const DIGEST_KEY = ['held', 'digest'];
+type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
+
+/** The settings of the daily quarantine digest: its time and recipients. */
+function DigestCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: DIGEST_KEY, queryFn: () => api.queue.digest.query() });
+  if (query.data === undefined) return null;
+  return (
+    <Surface title={t('digest.title')}>
+      <DigestForm key={JSON.stringify(query.data)} digest={query.data} />
+    </Surface>
+  );
+}
+
+function DigestForm({ digest }: { digest: Digest }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const form = useForm({ time: digest?.time ?? '08:00', to: digest?.to.join(', ') ?? '' });
+  const { time, to } = form.values;
+  const zone = digest?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const save = useMutation({
+    mutationFn: (settings: Digest) =>
+      api.queue.setDigest.mutate({ settings: settings && { ...settings, to: [...settings.to] } }),
+    onSuccess: async (_, settings) => {
+      toast(t(settings === null ? 'digest.ended' : 'digest.saved'));
+      await invalidate(DIGEST_KEY);
+    },
+  });
+  const addresses = splitList(to);
+  const isReadOnly = !can('queue.setDigest');
+  return (
+    <StackForm onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))} gap="sm">
+      <BodyText>{t(digest === null ? 'digest.off' : 'digest.lead')}</BodyText>
+      <Group gap="md" align="flex-end">
+        <TextInput
+          type="time"
+          label={t('digest.time', { zone })}
+          {...form.field('time')}
+          readOnly={isReadOnly}
+          required
+        />
+        <TextInput
+          flex="1 1 260px"
+          label={t('digest.to')}
+          placeholder="postmaster@example.org"
+          {...form.field('to')}
+          readOnly={isReadOnly}
+        />
+      </Group>
+      <ErrorNotice error={save.error} />
+      {!isReadOnly && (
+        <Group gap="sm">
+          <Button type="submit" size="xs" disabled={addresses.length === 0} loading={save.isPending}>
+            {t('digest.save')}
+          </Button>
+          {digest !== null && (
+            <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
+              {t('digest.end')}
+            </SecondaryButton>
+          )}
+        </Group>
+      )}
+    </StackForm>
   );
 }

@@ -1,13 +1,20 @@
 /** The decision for one recipient, its reasons, and the delivery of each copy. */
 
 import { Group, List, Text } from '@mantine/core';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
 import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
+import { TextLink } from '../../components/links.tsx';
 import {
   BodyText,
   Caption,
+  ItemTitle,
   LongText,
   MonoText,
   RowTitle,
@@ -17,8 +24,6 @@ import {
 import { reasonText } from '../../locale/reasons.ts';
 import { describeManualAction } from './message-row.tsx';
 import { QueuedActions } from './queued-actions.tsx';
-import { Summary } from './summary.tsx';
-import { WebmailStatus } from './webmail-status.tsx';
 
 const END_TONES: Record<RecipientTrace['end'], Tone> = {
   delivered: 'good',
@@ -113,5 +118,79 @@ function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }
       </StatusBadge>
       <QueuedActions queueId={copy.queueId} last={last} />
     </div>
+  );
+}
+
+type Answer = MessageTrace['answers'][number];
+
+/** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
+function Summary({ answer, recipient }: { answer: Answer; recipient: string }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const methods =
+    answer.kind === 'not-possible' ? answer.missing : answer.kind === 'encrypted' ? [answer.method] : [];
+  const sentence = t(answer.rule === '' ? `answer.${answer.kind}-no-rule` : `answer.${answer.kind}`, {
+    defaultValue: t(`answer.${answer.kind}`),
+    rule: answer.rule,
+    recipient,
+    methods: methods.map((method) => t(`technology.${method}`, method)).join(', '),
+    why: 'why' in answer ? t(`failure.${answer.why}`, answer.why) : '',
+  });
+  const isAboutKeys =
+    answer.kind === 'not-possible' || ('why' in answer && answer.why.startsWith('recipient-key-missing'));
+  return (
+    <div>
+      <ItemTitle>{sentence}</ItemTitle>
+      <Group gap="md">
+        {answer.rule !== '' && can('policy.state') && (
+          <TextLink size="sm" to="/rules" hash={`rule:${answer.rule}`}>
+            {t('answer.toRule')}
+          </TextLink>
+        )}
+        {isAboutKeys && can('certificates.list') && (
+          <TextLink size="sm" to="/certificates" search={{ search: recipient }}>
+            {t('answer.toKeys', { recipient })}
+          </TextLink>
+        )}
+      </Group>
+    </div>
+  );
+}
+
+interface WebmailStatusProps {
+  readonly spoolId: string;
+  readonly recipient: string;
+  readonly marks: NonNullable<RecipientTrace['mailbox']>;
+}
+
+/** The status of a message in the recipient's webmail mailbox. An unread message can be recalled. */
+function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
+  const last = marks.at(-1);
+  const isUnread = marks.every(({ act }) => act === 'announced');
+  return (
+    <Group gap="sm">
+      {last && (
+        <StatusBadge tone={last.act === 'read' || last.act === 'answered' ? 'good' : 'calm'} wraps>
+          {t(`inMailbox.${last.act}`, { time: formatDateTime(last.atMs) })}
+        </StatusBadge>
+      )}
+      {isUnread && can('webmail.recall') && (
+        <RowButton onClick={() => setConfirming(true)}>{t('recall.action')}</RowButton>
+      )}
+      <ReasonDialog
+        opened={confirming}
+        title={t('recall.title')}
+        explanation={t('recall.text', { recipient })}
+        action={t('recall.action')}
+        dangerous
+        onClose={() => setConfirming(false)}
+        onConfirm={(reason) => api.webmail.recall.mutate({ spoolId, recipient, reason })}
+        success={t('recall.done')}
+        invalidates={[['mail']]}
+      />
+    </Group>
   );
 }

@@ -1,16 +1,19 @@
 /** Dialogs that create or change an operator. */
-import { Button, Stack, TextInput } from '@mantine/core';
+
+import { Button, Checkbox, Stack, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
+import type { FieldProps } from '../../components/fields.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { RolePicker, splitRoles } from './role-picker.tsx';
+import { permissionText, ROLES, rolesQuery } from './roles.ts';
 
 export interface OperatorChange {
   readonly kind: 'roles' | 'scope' | 'password' | 'enabled';
@@ -149,5 +152,34 @@ function InitialPassword({ id, password }: { id: string; password: string }) {
       </Notice>
       <RevealedSecret password={password} />
     </Stack>
+  );
+}
+
+/** Splits role names into built-in and custom ones, as the API expects. */
+const splitRoles = (names: readonly string[]) => ({
+  roles: ROLES.filter((role) => names.includes(role)),
+  ownRoles: names.filter((name) => !ROLES.some((role) => role === name)),
+});
+
+/** Selects among the built-in and custom roles, showing each one's permissions. */
+function RolePicker({ value, onChange }: FieldProps<readonly string[]>) {
+  const { t } = useTranslation();
+  const { data } = useQuery(rolesQuery);
+  return (
+    <Checkbox.Group label={t('operators.roles')} value={[...value]} onChange={onChange}>
+      <Stack gap={8} mt={6}>
+        {ROLES.map((role) => (
+          <Checkbox key={role} value={role} label={t(`role.${role}`)} description={t(`roleDoes.${role}`)} />
+        ))}
+        {data?.roles.map(({ name, permissions }) => (
+          <Checkbox
+            key={name}
+            value={name}
+            label={name}
+            description={permissions.map((one) => permissionText(one, t)).join('; ')}
+          />
+        ))}
+      </Stack>
+    </Checkbox.Group>
   );
 }

@@ -5,7 +5,7 @@ import { IconArrowRight } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { overviewQuery } from '../../api/queries.ts';
-import type { GatewayStatus, Overview } from '../../api/types.ts';
+import type { Alarm, GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { formatBytes } from '../../components/format.tsx';
 import { Card, Figure, PageHeader, Surface } from '../../components/layout.tsx';
@@ -14,10 +14,9 @@ import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { AlertLink } from '../system/alerts/alert-text.tsx';
+import { AlertLink, alertText } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
-import { AlertList } from './alert-list.tsx';
 import { FlowCard } from './flow-card.tsx';
 import { ClusterCard, ExpiringCard, RecentMessages } from './summary-cards.tsx';
 
@@ -162,5 +161,27 @@ function ProcessList({ status }: { status: GatewayStatus }) {
         </BodyText>
       ))}
     </Card>
+  );
+}
+
+/** The active alerts, each with its remedy. */
+function AlertList({ alarms }: { alarms: readonly Alarm[] }) {
+  const { t } = useTranslation();
+  if (alarms.length === 0) return null;
+  return (
+    <Stack gap="xs">
+      {alarms.map((alert) => {
+        const { what, todo } = alertText(alert, t);
+        return (
+          <Notice
+            key={`${alert.code} ${alert.facts.name ?? alert.facts.place ?? ''}`}
+            tone={alert.severity === 'red' ? 'bad' : 'warn'}
+            title={what}
+          >
+            {todo} <AlertLink page={alert.page} />
+          </Notice>
+        );
+      })}
+    </Stack>
   );
 }

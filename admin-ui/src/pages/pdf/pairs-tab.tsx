@@ -1,24 +1,24 @@
 /** Sender–recipient pairs, with the state of each one's password and the available actions. */
 
-import { Group, Stack } from '@mantine/core';
+import { Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { PdfPairRow } from '../../api/types.ts';
+import type { PdfPairRow, PdfStatistics } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { SelectField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../components/format.tsx';
-import { EmptyState } from '../../components/layout.tsx';
+import { EmptyState, Figure } from '../../components/layout.tsx';
 import { PagedList } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { PdfFigures } from './pdf-figures.tsx';
+import { Caption, Hint, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 
 export function PairsTab() {
   const { t } = useTranslation();
@@ -205,5 +205,61 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
         </Stack>
       </Dialog>
     </>
+  );
+}
+
+/** PDF mail statistics: active passwords, open invitations, locked accounts and passwords per day. */
+function PdfFigures() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: ['pdf', 'statistics'], queryFn: () => api.pdf.statistics.query() });
+  return (
+    <QueryResult query={query}>
+      {(s) => (
+        <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
+          <Figure name={t('pdf.figure.inForce')} value={s.byState['in-force']} />
+          <Figure name={t('pdf.figure.invited')} value={s.openInvitations} />
+          <Figure name={t('pdf.figure.locked')} value={s.lockedAccounts} />
+          <Days days={s.perDay} />
+        </SimpleGrid>
+      )}
+    </QueryResult>
+  );
+}
+
+const BAR_HEIGHT = 36;
+const BAR_STEP = 6;
+
+function Days({ days }: { days: PdfStatistics['perDay'] }) {
+  const { t } = useTranslation();
+  const most = Math.max(1, ...days.map((d) => d.passwords));
+  const total = days.reduce((sum, d) => sum + d.passwords, 0);
+  const name = t('pdf.figure.perDay', { count: total });
+  return (
+    <Stack className="sg-surface sg-figure" p="md" gap={4}>
+      <Hint>{name}</Hint>
+      <svg
+        viewBox={`0 0 ${days.length * BAR_STEP} ${BAR_HEIGHT}`}
+        height={BAR_HEIGHT}
+        role="img"
+        aria-label={name}
+      >
+        {days.map((d, i) => {
+          const height = d.passwords === 0 ? 1 : Math.max(3, (d.passwords / most) * BAR_HEIGHT);
+          return (
+            <rect
+              key={d.dayMs}
+              x={i * BAR_STEP}
+              y={BAR_HEIGHT - height}
+              width={BAR_STEP - 2}
+              height={height}
+              fill="currentColor"
+              opacity={d.passwords === 0 ? 0.25 : 0.8}
+            >
+              <title>{`${formatDate(d.dayMs)}: ${d.passwords}`}</title>
+            </rect>
+          );
+        })}
+      </svg>
+    </Stack>
   );
 }

@@ -1,4 +1,5 @@
 /** A dry run: shows what the rules would do with a message and why, without sending it. */
+
 import {
   Button,
   CloseButton,
@@ -15,14 +16,17 @@ import {
 import { IconMail } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { TextError } from '../../api/error-text.ts';
+import type { DryRunDecision } from '../../api/types.ts';
 import { NumberField } from '../../components/fields.tsx';
+import { fileAsBase64 } from '../../components/files.ts';
 import { StackForm } from '../../components/forms.tsx';
 import { Surface } from '../../components/layout.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { type Form, useForm } from '../../components/use-form.ts';
-import { EMPTY_MESSAGE, explain, type TestMessage } from './dry-run-request.ts';
+import { type Form, splitList, useForm } from '../../components/use-form.ts';
 import { DryRunResult } from './dry-run-result.tsx';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-scope.ts';
@@ -174,4 +178,91 @@ interface YesNoProps extends DryRunFieldsProps {
 function YesNo({ kind, name, form }: YesNoProps) {
   const { t } = useTranslation();
   return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
+}
+
+interface TestMessage {
+  /** A message file. If set, it supplies everything except the connection details and the envelope. */
+  readonly file: File | null;
+  readonly zone: 'inside' | 'outside';
+  readonly tls: boolean;
+  /** The browser's local time, as given by the input. Empty means now. */
+  readonly receivedAt: string;
+  readonly sender: string;
+  readonly recipients: string;
+  readonly subject: string;
+  readonly sizeKb: number;
+  readonly attachment: string;
+  readonly priority: string;
+  /** Empty if the message has no Sensitivity field. */
+  readonly sensitivity: string;
+  readonly encrypted: boolean;
+  readonly signed: boolean;
+  readonly calendar: boolean;
+}
+
+const KILOBYTE = 1024;
+const DEFAULT_SIZE_KB = 20;
+const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server's limit.
+const FIELD_CHARS_MAX = 1000; // Enough for the first field's name, and an mbox `From ` line before it.
+
+const EMPTY_MESSAGE: TestMessage = {
+  file: null,
+  zone: 'inside',
+  tls: false,
+  receivedAt: '',
+  sender: '',
+  recipients: '',
+  subject: '',
+  sizeKb: DEFAULT_SIZE_KB,
+  attachment: '',
+  priority: 'normal',
+  sensitivity: '',
+  encrypted: false,
+  signed: false,
+  calendar: false,
+};
+
+async function explain(
+  message: TestMessage,
+  /** The rule set to evaluate. */
+  target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
+): Promise<readonly DryRunDecision[]> {
+  const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
+  const at = receivedAt === '' ? {} : { receivedAtMs: new Date(receivedAt).getTime() };
+  const connection = { zone, listener: zone, tls, ...at };
+  const envelope = {
+    sender: message.sender.trim(),
+    recipients: splitList(message.recipients),
+  };
+  if (file !== null) {
+    if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');
+    if (!(await beginsWithField(file))) throw new TextError('dryRun.noMail');
+    const base64 = await fileAsBase64(file);
+    return api.policy.explainFile.mutate({ ...target, file: { ...connection, ...envelope, base64 } });
+  }
+  const attachment = message.attachment.trim();
+  const headers = [
+    { name: 'Importance', value: message.priority },
+    { name: 'Sensitivity', value: message.sensitivity },
+  ];
+  return api.policy.explain.mutate({
+    ...target,
+    mail: {
+      ...connection,
+      ...envelope,
+      subject,
+      sizeBytes: message.sizeKb * KILOBYTE,
+      encrypted,
+      signed,
+      calendar,
+      headers: headers.filter(({ value }) => value !== '' && value !== 'normal'),
+      attachments: attachment === '' ? [] : [{ name: attachment, type: '' }],
+    },
+  });
+}
+
+/** A quick check that the file starts with a header field. The server validates it fully. */
+async function beginsWithField(file: File): Promise<boolean> {
+  const start = await file.slice(0, FIELD_CHARS_MAX).text();
+  return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);
 }

@@ -16,13 +16,12 @@ import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
-import { CompanyRootCard } from './company-root-card.tsx';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
 import { IssuersCard } from './issuers-card.tsx';
 import { ProfilesCard } from './profiles-card.tsx';
 import { ReissueCard } from './reissue-card.tsx';
-import { RootKeyCard } from './root-key-card.tsx';
+import { CompanyRootCard, RootKeyCard } from './root-cards.tsx';
 import { UndecidedCard } from './undecided-card.tsx';
 
 export function AuthoritiesPage() {

@@ -1,21 +1,25 @@
 /** Imports thousands of keys and certificates from one file, with a chunked upload, progress and a downloadable report. */
+
 import { Button, FileInput, Group, PasswordInput, Progress, Stack, TextInput } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
-import type { ReactNode } from 'react';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { formatDateTime } from '../../../components/format.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
-import { useImportJob } from './use-import-job.ts';
 
 export function BulkImportPage() {
   const { t } = useTranslation();
@@ -188,4 +192,77 @@ function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
       {entry.note !== '' && <LongText>{entry.note}</LongText>}
     </div>
   ));
+}
+
+const PART_BYTES = 4 * 1024 * 1024;
+const POLL_MS = 1_000;
+const RETRIES = 5;
+
+interface ImportRequest {
+  readonly file: File;
+  readonly passwords: File | null;
+  readonly password: string;
+  readonly reason: string;
+  /** Preview only: report the file's content without importing it. */
+  readonly look: boolean;
+}
+
+/** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
+function useImportJob() {
+  const [id, setId] = useState<string | null>(null);
+  const [sent, setSent] = useState<number | null>(null);
+  const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
+  const begin = useMutation({
+    mutationFn: async ({ file, passwords, password, reason, look }: ImportRequest) => {
+      const job = crypto.randomUUID();
+      setId(null);
+      save.reset();
+      for (let offset = 0; offset < file.size; ) {
+        setSent(offset / file.size);
+        const base64 = await fileAsBase64(new File([file.slice(offset, offset + PART_BYTES)], file.name));
+        offset = await withRetries(
+          async () => (await api.imports.upload.mutate({ id: job, offset, base64 })).receivedBytes,
+        );
+      }
+      const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
+      const request = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
+      await withRetries(() => api.imports.start.mutate(request));
+      setId(job);
+    },
+    onSettled: () => setSent(null),
+  });
+  const query = useQuery({
+    queryKey: ['imports', id],
+    queryFn: async (): Promise<ImportJob> => {
+      const state = await api.imports.state.query({ id: id ?? '' });
+      if (state.state === 'gone') throw new TextError('importMany.gone');
+      if (state.state === 'done') await invalidate(['certificates']);
+      return state;
+    },
+    enabled: id !== null,
+    refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : POLL_MS),
+  });
+  return {
+    begin: (request: ImportRequest): void => begin.mutate(request),
+    /** The most recent request. */
+    request: begin.variables,
+    sent,
+    state: query.data,
+    error: begin.error ?? query.error ?? save.error,
+    isRunning: begin.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
+    save: (): void => save.mutate(),
+  };
+}
+
+/** Retries after a network error. This is safe because the server tracks what it has received. */
+async function withRetries<T>(send: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await send();
+    } catch (error) {
+      const isNetworkError = !(error as { data?: unknown }).data; // There was no response from the server.
+      if (!isNetworkError || attempt >= RETRIES) throw error;
+      await new Promise((resolve) => setTimeout(resolve, attempt * POLL_MS));
+    }
+  }
 }

@@ -1,4 +1,4 @@
-/** Adds, tests and removes the servers that timestamp signatures. */
+/** The servers that timestamp signatures, and the timestamping of the event log. */
 
 import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { IconClockCheck } from '@tabler/icons-react';
@@ -8,11 +8,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { AddButton, actionProps, RowButton } from '../../../components/buttons.tsx';
+import { AddButton, actionProps, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -20,7 +21,6 @@ import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
-import { LogStampsCard } from './log-stamps-card.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -135,14 +135,14 @@ function TimeStampServerItem({ server, onEdit, onRemove }: ItemProps) {
   );
 }
 
-interface DialogProps {
+interface ServerDialogProps {
   /** Null for a new server. */
   readonly server: TimeStampServerRow | null;
   onClose(): void;
 }
 
 /** Adds or edits a timestamp server. */
-function TimeStampServerDialog({ server, onClose }: DialogProps) {
+function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
   const { t } = useTranslation();
   const form = useForm({
     url: server?.url ?? '',
@@ -204,5 +204,80 @@ function TimeStampServerDialog({ server, onClose }: DialogProps) {
         {...form.field('policy')}
       />
     </ReasonDialog>
+  );
+}
+
+const OFF = 0;
+const HOUR = 60;
+const OFFERED_MINUTES = [OFF, 10, HOUR, 24 * HOUR];
+const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
+
+/** Timestamping of the event log: the interval, the latest timestamp and any failure. */
+function LogStampsCard() {
+  const { t, i18n } = useTranslation();
+  const can = useCan();
+  const [chosen, setChosen] = useState<number | null>(null);
+  const query = useQuery({
+    queryKey: ['log-stamps'],
+    queryFn: () => api.checkpointStamps.state.query(),
+    refetchInterval: REFRESH_MS,
+  });
+  const currentMinutes = query.data?.everyMinutes ?? OFF;
+  const formatInterval = (minutes: number): string => {
+    if (minutes === OFF) return t('logStamps.off');
+    return minutes % HOUR === 0
+      ? t('logStamps.hours', { hours: minutes / HOUR })
+      : t('logStamps.minutes', { minutes });
+  };
+  const choose = async (reason: string): Promise<void> => {
+    await api.checkpointStamps.choose.mutate({ everyMinutes: chosen || null, reason });
+    await query.refetch();
+  };
+  return (
+    <Surface title={t('logStamps.title')}>
+      <QueryResult query={query}>
+        {({ last, failure }) => (
+          <Stack gap="sm">
+            <Hint>{t('logStamps.text')}</Hint>
+            <RowTitle>{formatInterval(currentMinutes)}</RowTitle>
+            {last && (
+              <LongText>
+                {t('logStamps.last', { ...last, time: new Date(last.atMs).toLocaleString(i18n.language) })}
+              </LongText>
+            )}
+            {failure && (
+              <Notice tone="warn" title={t('alarm.log-not-stamped.what')}>
+                {t('alarm.log-not-stamped.do', failure)}
+              </Notice>
+            )}
+            {can('checkpointStamps.choose') && (
+              <Group>
+                <SecondaryButton onClick={() => setChosen(currentMinutes || HOUR)}>
+                  {t('logStamps.change')}
+                </SecondaryButton>
+              </Group>
+            )}
+          </Stack>
+        )}
+      </QueryResult>
+      <ReasonDialog
+        opened={chosen !== null}
+        title={t('logStamps.title')}
+        explanation={t('logStamps.ask')}
+        action={t('logStamps.save')}
+        onClose={() => setChosen(null)}
+        onConfirm={choose}
+      >
+        <SelectField
+          label={t('logStamps.howOften')}
+          value={String(chosen ?? OFF)}
+          data={[...new Set([...OFFERED_MINUTES, currentMinutes])].map((one) => ({
+            value: String(one),
+            label: formatInterval(one),
+          }))}
+          onChange={(choice) => setChosen(Number(choice))}
+        />
+      </ReasonDialog>
+    </Surface>
   );
 }

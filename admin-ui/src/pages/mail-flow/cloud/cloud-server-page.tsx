@@ -1,23 +1,24 @@
 /** A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. */
+
 import { Button, Group, Stack } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { getRouteApi, Navigate, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonButton } from '../../../components/form-dialog.tsx';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonButton, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
-import { CertificateStep, ExchangeStep } from './exchange-steps.tsx';
-import { GoogleStep } from './google-step.tsx';
-import { SecretsCard } from './secrets-card.tsx';
+import { CertificateStep, ExchangeStep, GoogleStep } from './provider-steps.tsx';
 import { ReturnStep, StartStep } from './switch-over-steps.tsx';
 import { BounceStep, MailInStep, MailOutStep } from './test-steps.tsx';
 
@@ -109,6 +110,65 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
           onDone={() => void navigate({ to: '/mail-flow/cloud' })}
         />
       </Group>
+    </Card>
+  );
+}
+
+type SecretUse = CloudServerRow['oldWords'][number];
+
+const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly SecretUse[]>> = {
+  'exchange-online': ['outgoing', 'incoming'],
+  'google-workspace': ['proof', 'outgoing', 'incoming'],
+};
+
+/** Rotates the secrets shared between the gateway and the provider's rules. Both secrets are valid until the old one is dropped. */
+function SecretsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [use, setUse] = useState<SecretUse | null>(null);
+  const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
+  if (!can('cloud.changeWord')) return null;
+  const isOld = use !== null && oldWords.includes(use);
+  const actionLabel = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
+  const confirm = async (reason: string): Promise<void> => {
+    if (use === null) return;
+    await (isOld ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
+    secrets.reset();
+  };
+  return (
+    <Card title={t('cloud.words.title')}>
+      <BodyText>{t('cloud.words.text')}</BodyText>
+      {USES[settings.kind].map((one) => (
+        <Group key={one} justify="space-between" gap="xs">
+          <Stack gap={4}>
+            <BodyText>{t(`cloud.words.${one}`)}</BodyText>
+            {secrets.data && <RevealedSecret password={secrets.data[one]} />}
+          </Stack>
+          <RowButton onClick={() => setUse(one)}>
+            {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
+          </RowButton>
+        </Group>
+      ))}
+      {can('cloud.words') && (
+        <Group>
+          <SecondaryButton
+            loading={secrets.isPending}
+            onClick={() => (secrets.data ? secrets.reset() : secrets.mutate())}
+          >
+            {t(secrets.data ? 'cloud.words.hide' : 'cloud.words.show')}
+          </SecondaryButton>
+        </Group>
+      )}
+      <ErrorNotice error={secrets.error} />
+      <ReasonDialog
+        opened={use !== null}
+        title={actionLabel}
+        explanation={t(isOld ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
+        dangerous={isOld}
+        onClose={() => setUse(null)}
+        onConfirm={confirm}
+        invalidates={[CLOUD_KEY]}
+      />
     </Card>
   );
 }

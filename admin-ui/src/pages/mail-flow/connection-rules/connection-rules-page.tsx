@@ -1,16 +1,23 @@
 /** The connection rules, global limits, a rule test and recent rejections. */
+
+import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import type { RulesTestResult } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
+import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Hint, LongText } from '../../../components/text.tsx';
+import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { LimitsCard } from './limits-card.tsx';
 import { RulesCard } from './rules-card.tsx';
-import { TestCard } from './test-card.tsx';
 
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
@@ -71,5 +78,75 @@ function RejectionsCard() {
         </Surface>
       )}
     </QueryResult>
+  );
+}
+
+const testRules = api.door.explain.mutate; // legacy name
+
+/** Tests the current connection rules: the replies that a client would receive. */
+function TestCard({ listeners }: { listeners: readonly string[] }) {
+  const { t } = useTranslation();
+  const form = useForm({ peer: '', listener: '', sender: '', recipient: '' });
+  const { peer, listener, sender, recipient } = form.values;
+  const test = useAction(() =>
+    testRules({
+      peer: peer.trim(),
+      ...(listener && { listener }),
+      ...(sender.trim() && { sender: sender.trim() === '<>' ? '' : sender.trim() }),
+      ...(recipient.trim() && { recipient: recipient.trim() }),
+    }),
+  );
+  return (
+    <Surface title={t('connectionRules.try')}>
+      <StackForm onSubmit={form.onSubmit(() => test.mutate())}>
+        <SimpleGrid cols={{ base: 1, sm: 2 }}>
+          <TextInput
+            label={t('connectionRules.field.peer')}
+            placeholder="192.0.2.1"
+            {...form.field('peer')}
+            required
+          />
+          <NativeSelect
+            label={t('connectionRules.field.listener')}
+            {...form.field('listener')}
+            data={[{ value: '', label: t('connectionRules.each') }, ...listeners]}
+          />
+          <TextInput label={t('connectionRules.field.sender')} {...form.field('sender')} />
+          <TextInput label={t('connectionRules.field.recipient')} {...form.field('recipient')} />
+        </SimpleGrid>
+        <Group>
+          <SecondaryButton type="submit" loading={test.isPending} disabled={peer.trim() === ''}>
+            {t('connectionRules.tryNow')}
+          </SecondaryButton>
+        </Group>
+        <ErrorNotice error={test.error} />
+        <div role="status">
+          {test.data?.map((answer) => (
+            <TestResult key={answer.listener} answer={answer} />
+          ))}
+        </div>
+      </StackForm>
+    </Surface>
+  );
+}
+
+function TestResult({ answer: { listener, rule, steps, dns } }: { answer: RulesTestResult }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap={2} mb="sm">
+      <RowTitle long>
+        {listener}: {rule ? t('connectionRules.decides', { rule: rule.name }) : t('connectionRules.noRule')}
+      </RowTitle>
+      {steps.map(({ step, refusal }) => (
+        <LongText key={step}>
+          {t(`connectionRules.step.${step}`)}: {refusal ?? t('connectionRules.taken')}
+        </LongText>
+      ))}
+      {dns.map(({ check, then }) => (
+        <LongText key={check}>
+          {t(`connectionRules.check.${check}`)}: {t(`connectionRules.then.${then}`)}
+        </LongText>
+      ))}
+    </Stack>
   );
 }

@@ -16,8 +16,12 @@ import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { type DeviceAction, DeviceActionDialog, describeCertificate } from './device-action-dialog.tsx';
-import { DeviceDialog } from './device-dialog.tsx';
+import {
+  type DeviceAction,
+  DeviceActionDialog,
+  DeviceDialog,
+  describeCertificate,
+} from './device-dialogs.tsx';
 
 export function DevicesPage() {
   const { t } = useTranslation();

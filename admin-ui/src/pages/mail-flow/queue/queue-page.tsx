@@ -7,26 +7,26 @@ import { Link, useSearch } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { QueuedList, QueuedRow } from '../../../api/types.ts';
+import type { QueuedList, QueuedRow, RouteExplained } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { EnvelopeLines } from '../../../components/envelope-lines.tsx';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { BounceTextField, SearchField, SortSelect } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { Card, EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
 import type { Column } from '../../../components/list-view.ts';
 import { ListCard } from '../../../components/lists.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { Caption, Hint, RowTitle } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { CursorList, type CursorPages, GapNotices, useCursorPages } from '../../messages/cursor-list.tsx';
-import { messageColumns } from '../../messages/message-row.tsx';
+import { EnvelopeLines, messageColumns } from '../../messages/message-row.tsx';
 import { QueuedActions } from '../../messages/queued-actions.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { RouteCard } from './route-card.tsx';
 import '../../messages/messages.css';
 
 const DEBOUNCE_MS = 250;
@@ -209,5 +209,43 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
         {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
+  );
+}
+
+/** Looks up the route for an address in the mailer table of the gateway that serves the UI. */
+function RouteCard() {
+  const { t } = useTranslation();
+  const form = useForm({ address: '' });
+  const { address } = form.values;
+  const lookup = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
+  return (
+    <Card title={t('route.title')}>
+      <InlineForm onSubmit={form.onSubmit(() => lookup.mutate())}>
+        <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
+        <SecondaryButton type="submit" disabled={!address.includes('@')} loading={lookup.isPending}>
+          {t('route.ask')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={lookup.error} />
+      {lookup.data && <RouteResult route={lookup.data} />}
+    </Card>
+  );
+}
+
+function RouteResult({ route }: { route: RouteExplained }) {
+  const { t } = useTranslation();
+  const hops = route.hops.map(({ host, mx, port }) =>
+    mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
+  );
+  return (
+    <div role="status">
+      <RowTitle long>
+        {route.address} → {hops.join(t(route.takeTurns ? 'route.and' : 'route.else'))}
+      </RowTitle>
+      <Hint>
+        {route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern })}{' '}
+        TLS: {route.tls}.
+      </Hint>
+    </div>
   );
 }

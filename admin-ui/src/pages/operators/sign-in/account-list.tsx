@@ -1,9 +1,11 @@
 /** Each operator's sign-in method, with actions to remove a lost factor or link the operator to an identity provider account. */
+
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
+import type { SignInState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
@@ -11,7 +13,6 @@ import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import type { SignInState } from './sign-in-state.ts';
 
 type Account = SignInState['accounts'][number];
 type ActionName = 'removeFactor' | 'bind';

@@ -1,9 +1,11 @@
 /** The break-glass account: its status, a new password for it, and any unacknowledged uses. */
+
 import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
+import type { SignInState } from '../../../api/types.ts';
 import { useCan, useSession } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
@@ -13,7 +15,6 @@ import { Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText, StatusBadge } from '../../../components/text.tsx';
-import type { SignInState } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
   const { t } = useTranslation();

@@ -6,6 +6,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
+import type { SignInState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { type FieldProps, SelectField, TextField } from '../../../components/fields.tsx';
@@ -14,7 +15,6 @@ import { Surface } from '../../../components/layout.tsx';
 import { BodyText, Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ROLES, rolesQuery } from '../roles.ts';
-import type { SignInState } from './sign-in-state.ts';
 
 type Provider = NonNullable<SignInState['provider']>;
 type RoleMappings = Provider['roles'];

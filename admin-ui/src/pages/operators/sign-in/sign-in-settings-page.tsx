@@ -1,10 +1,12 @@
 /** The sign-in settings: policy, break-glass account, identity provider, each operator's methods, and active sessions. */
+
 import { Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
+import type { SignInState } from '../../../api/types.ts';
 import { SessionList } from '../../../auth/session-list.tsx';
 import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
@@ -17,7 +19,12 @@ import { OperatorTabs } from '../operator-tabs.tsx';
 import { AccountList } from './account-list.tsx';
 import { BreakGlassCard } from './break-glass-card.tsx';
 import { ProviderCard } from './provider-card.tsx';
-import { SIGN_IN_KEY, type SignInState } from './sign-in-state.ts';
+
+/**
+ * Changes on this page invalidate all queries, not just this one: they can impose a requirement on the
+ * operator who made them, or clear an alert.
+ */
+const SIGN_IN_KEY = ['sign-in'];
 
 export function SignInSettingsPage() {
   const { t } = useTranslation();

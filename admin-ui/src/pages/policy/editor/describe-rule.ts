@@ -10,8 +10,7 @@ import {
   type SingleKind,
 } from './condition-kinds.ts';
 import type { Attachment } from './condition-value.tsx';
-import type { Time } from './time-value.tsx';
-import { weekdayName } from './weekday-name.ts';
+import { type Time, weekdayName } from './time-value.tsx';
 
 /** Nested groups are put in parentheses. */
 export function describeCondition(

@@ -4,7 +4,6 @@ import { Autocomplete, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { type FieldProps, SelectField, TextField } from '../../../components/fields.tsx';
 import { useDayNames } from './rule-set-names.ts';
-import { weekdayName } from './weekday-name.ts';
 
 export interface Time {
   readonly weekdays?: readonly string[];
@@ -76,3 +75,10 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
     </Stack>
   );
 }
+
+const MONDAY = Date.UTC(2024, 0, 1);
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** The abbreviated name of a weekday. Index 0 is Monday. */
+export const weekdayName = (index: number, language: string): string =>
+  new Intl.DateTimeFormat(language, { weekday: 'short', timeZone: 'UTC' }).format(MONDAY + index * DAY_MS);

@@ -1,13 +1,15 @@
 /** A summary of this gateway's backups: the last tested one, any failure since, and the one in progress. */
+
 import { Progress, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
 import { formatBytes, formatDateTime, RelativeTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, StatusBadge } from '../../../components/text.tsx';
-import { type BackupRun, type BackupState, useBackups } from './use-backups.ts';
 
 /** The result of the restore test, or the reason why the backup failed. */
 export function detailOf({ end }: BackupRun, t: TFunction): string {
@@ -68,4 +70,21 @@ export function BackupCard() {
       <QueryResult query={useBackups()}>{(state) => <BackupStatus state={state} />}</QueryResult>
     </Surface>
   );
+}
+
+type BackupState = Awaited<ReturnType<typeof api.backups.state.query>>;
+export type BackupPlan = NonNullable<BackupState['plan']>;
+export type BackupRun = BackupState['runs'][number];
+
+export const BACKUPS_KEY = ['backups'];
+const ACTIVE_POLL_MS = 1000;
+const IDLE_POLL_MS = 5000; // A scheduled backup may start at any time.
+
+/** The backup status, polled more often while a backup is running. */
+export function useBackups() {
+  return useQuery({
+    queryKey: BACKUPS_KEY,
+    queryFn: () => api.backups.state.query(),
+    refetchInterval: ({ state }) => (state.data?.running ? ACTIVE_POLL_MS : IDLE_POLL_MS),
+  });
 }

@@ -1,4 +1,5 @@
 /** Creates or edits the backup plan. */
+
 import { Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -11,7 +12,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
-import { BACKUPS_KEY, type BackupPlan } from './use-backups.ts';
+import { BACKUPS_KEY, type BackupPlan } from './backup-status.tsx';
 
 const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 

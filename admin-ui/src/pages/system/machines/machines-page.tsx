@@ -1,19 +1,20 @@
 /** Each gateway's machine: its run level, undelivered messages, processes and log level. */
 
-import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
+import { Button, Group, NativeSelect, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { formatBytes, formatDateTime, RelativeTime } from '../../../components/format.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatBytes, formatDateTime, formatDuration, RelativeTime } from '../../../components/format.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { SystemTabs } from '../system-tabs.tsx';
-import { type MachineAction, MachineDialog } from './machine-dialog.tsx';
 
 const POLL_MS = 3000; // An operator who is draining a gateway watches the count fall.
 
@@ -176,5 +177,81 @@ function Processes({
       </SimpleGrid>
       {!state.isSupervised && <Hint>{t('machines.units')}</Hint>}
     </>
+  );
+}
+
+type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
+type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
+type MachineAction = { readonly level: RunLevel } | { readonly process: ProcessName } | 'log';
+
+interface DialogProps {
+  readonly gateway: string;
+  onClose(): void;
+  onDone(): void;
+}
+
+const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
+const MINUTES = [10, 30, 120, 1440];
+
+/** Confirms a change of a machine's run level or log level, or the restart of a process. */
+function MachineDialog({ action, ...props }: DialogProps & { readonly action: MachineAction }) {
+  const { t } = useTranslation();
+  const { gateway, ...callbacks } = props;
+  if (action === 'log') return <LogLevelDialog {...props} />;
+  if ('level' in action)
+    return (
+      <ReasonDialog
+        title={`${gateway}: ${t(`machines.level.${action.level}.action`)}`}
+        explanation={t(`machines.level.${action.level}.text`)}
+        action={t(`machines.level.${action.level}.action`)}
+        dangerous={action.level === 'stopped'}
+        onConfirm={(reason) => api.system.setRunLevel.mutate({ gateway, ...action, reason })}
+        {...callbacks}
+      />
+    );
+  const isSpecial = action.process === 'web' || action.process === 'hsm';
+  return (
+    <ReasonDialog
+      title={t('machines.restart.title', { gateway, process: action.process })}
+      explanation={t(`machines.restart.${isSpecial ? action.process : 'text'}`)}
+      action={t('machines.restart.action')}
+      onConfirm={(reason) => api.system.restart.mutate({ gateway, ...action, reason })}
+      success={t(action.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}
+      {...callbacks}
+    />
+  );
+}
+
+function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({ level: 'debug' as (typeof LOG_LEVELS)[number], minutes: 30 });
+  const { level, minutes } = form.values;
+  return (
+    <ReasonDialog
+      needed={false}
+      title={`${gateway}: ${t('machines.log.action')}`}
+      explanation={t('machines.log.text')}
+      action={t('machines.log.set')}
+      onConfirm={(reason) =>
+        api.system.setLogLevel.mutate({ gateway, level: level === 'usual' ? null : level, minutes, reason })
+      }
+      {...callbacks}
+    >
+      <NativeSelect
+        label={t('machines.log.level')}
+        {...form.field('level')}
+        data={LOG_LEVELS.map((value) => ({ value, label: t(`machines.log.levels.${value}`) }))}
+      />
+      {level !== 'usual' && (
+        <NativeSelect
+          label={t('machines.log.time')}
+          {...form.parsed('minutes', Number)}
+          data={MINUTES.map((one) => ({
+            value: String(one),
+            label: formatDuration(one * 60e6),
+          }))}
+        />
+      )}
+    </ReasonDialog>
   );
 }

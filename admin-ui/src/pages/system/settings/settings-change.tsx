@@ -1,11 +1,13 @@
-/** Shows a change to `sealgate.yaml`: its differences, and the restart that follows. */
+/** Changes to `sealgate.yaml`: their differences, and the restart that follows. */
 
 import { SimpleGrid, Stack } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import type { SettingsState } from './use-settings.ts';
 
 /** Shows that a settings change is being applied, or why it was rolled back. */
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
@@ -53,4 +55,29 @@ export function SettingsDifference({ entries }: DifferenceProps) {
       </SimpleGrid>
     </Stack>
   ));
+}
+
+export type SettingsState = Awaited<ReturnType<typeof api.settings.state.query>>;
+export type SettingsEntry = SettingsState['entries'][number];
+
+const SETTINGS_KEY = ['settings'];
+const POLL_MS = 1_000;
+
+/** This gateway's `sealgate.yaml`, polled during the restart that follows a change. */
+export function useSettings() {
+  return useQuery({
+    queryKey: SETTINGS_KEY,
+    queryFn: () => api.settings.state.query(),
+    refetchInterval: ({ state }) => (state.data?.isRestarting || state.error ? POLL_MS : false),
+  });
+}
+
+/** Call after a change. The restart is inferred from the response, because the process may be gone before the next poll. */
+export function useFollowChange(): (outcome: { kind: string } | undefined) => Promise<void> {
+  const client = useQueryClient();
+  return (outcome) => {
+    if (outcome?.kind === 'restarting')
+      client.setQueryData<SettingsState>(SETTINGS_KEY, (state) => state && { ...state, isRestarting: true });
+    return invalidate(SETTINGS_KEY);
+  };
 }

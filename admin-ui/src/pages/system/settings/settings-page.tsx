@@ -14,8 +14,14 @@ import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../com
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { SystemTabs } from '../system-tabs.tsx';
-import { RestartNotice, SettingsDifference } from './settings-change.tsx';
-import { type SettingsEntry, type SettingsState, useFollowChange, useSettings } from './use-settings.ts';
+import {
+  RestartNotice,
+  SettingsDifference,
+  type SettingsEntry,
+  type SettingsState,
+  useFollowChange,
+  useSettings,
+} from './settings-change.tsx';
 
 const PROCEDURES = { network: 'settings.changeNetwork', system: 'settings.changeSystem' } as const;
 

@@ -10,8 +10,12 @@ import { RadioGroupField } from '../../../components/fields.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { RestartNotice, SettingsDifference } from '../settings/settings-change.tsx';
-import { useFollowChange, useSettings } from '../settings/use-settings.ts';
+import {
+  RestartNotice,
+  SettingsDifference,
+  useFollowChange,
+  useSettings,
+} from '../settings/settings-change.tsx';
 import { Findings } from './findings.tsx';
 import { SETUP_KEY, type StepProps } from './use-setup.ts';
 

@@ -1,4 +1,5 @@
 /** Sends a test message through the organisation's mail server and shows its trace. */
+
 import { Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
@@ -7,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { MessageTrace } from '../../../api/types.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RecipientCard } from '../../messages/recipient-card.tsx';
-import { StageProgress } from '../../messages/stage-progress.tsx';
+import { StageProgress } from '../../messages/timeline-card.tsx';
 import { Findings } from './findings.tsx';
 import type { StepProps } from './use-setup.ts';
 import '../../messages/messages.css';

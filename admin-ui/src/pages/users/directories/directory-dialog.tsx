@@ -1,14 +1,16 @@
 /** A wizard for connecting a directory. The settings can be tested along the way, and nothing is saved before the last step. */
-import { Button, Group } from '@mantine/core';
+
+import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DirectorySettings } from '../../../api/types.ts';
+import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
 import { ActionButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { StackForm } from '../../../components/forms.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import {
@@ -20,8 +22,8 @@ import {
   ServerStep,
   UsersStep,
 } from './directory-steps.tsx';
+import { SkippedReferrals } from './import-preview.tsx';
 import { isServer } from './new-directory.ts';
-import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {
   readonly settings: DirectorySettings;
@@ -109,5 +111,33 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         </Group>
       </StackForm>
     </Dialog>
+  );
+}
+
+const EXAMPLES = 5;
+
+/** The result of a directory test: the outcome for each server, and some sample users. */
+function TestResult({ test, hasUser }: { test: DirectoryTest; hasUser: boolean }) {
+  const { t } = useTranslation();
+  const people = test.people.slice(0, EXAMPLES);
+  return (
+    <Stack gap="xs">
+      {test.servers.map(({ server, finding, detail }) => {
+        const outcome = finding === 'sign-in' && !hasUser ? 'needs-user' : finding;
+        const tone = finding === 'well' ? 'good' : outcome === 'needs-user' ? 'calm' : 'bad';
+        return (
+          <Notice key={server} tone={tone} title={server}>
+            {t(`directories.finding.${outcome}`)}
+            {detail !== '' && outcome !== 'needs-user' && <div>{detail}</div>}
+          </Notice>
+        );
+      })}
+      <SkippedReferrals hosts={test.notAsked} />
+      {people.length > 0 && (
+        <LongText>
+          {t('directories.examples')} {people.map(({ address }) => address).join(', ')}
+        </LongText>
+      )}
+    </Stack>
   );
 }

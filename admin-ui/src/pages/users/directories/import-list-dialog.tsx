@@ -10,8 +10,7 @@ import { gzipAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { ImportPreviewView } from './import-preview.tsx';
-import { SkippedReferrals } from './test-result.tsx';
+import { ImportPreviewView, SkippedReferrals } from './import-preview.tsx';
 
 type Request = Parameters<typeof api.directory.preview.mutate>[0];
 type Options = Required<Omit<Request, 'base64'>>;

@@ -91,3 +91,10 @@ export function GroupCycles({ circles }: { circles: readonly (readonly string[])
     </Notice>
   );
 }
+
+/** Referral hosts that were not queried. */
+export function SkippedReferrals({ hosts }: { hosts: readonly string[] }) {
+  const { t } = useTranslation();
+  if (hosts.length === 0) return null;
+  return <Notice tone="calm">{t('directories.notAsked', { hosts: hosts.join(', ') })}</Notice>;
+}

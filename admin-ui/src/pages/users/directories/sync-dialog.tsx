@@ -10,8 +10,7 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { describeHalt } from './directory-row.tsx';
-import { ImportPreviewView, SampleList } from './import-preview.tsx';
-import { SkippedReferrals } from './test-result.tsx';
+import { ImportPreviewView, SampleList, SkippedReferrals } from './import-preview.tsx';
 
 export function SyncDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();

@@ -1,8 +1,12 @@
-/** The steps of a cluster operation: as a plan, and while it runs. */
+/** The plan and the progress of a cluster operation. */
 
 import { List, Timeline } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
-import { Hint, LongText } from '../../components/text.tsx';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { BodyText, Hint, LongText } from '../../components/text.tsx';
 
 export function StepList({ steps }: { steps: readonly string[] }) {
   return (
@@ -43,4 +47,22 @@ export function StepTimeline({ steps, active, doneLabel, detailOf }: StepTimelin
       ))}
     </Timeline>
   );
+}
+
+const REFRESH_MS = 2_000;
+
+/** The progress of draining a gateway, in one sentence. Renders nothing until the gateway reports it. */
+export function DrainProgress({ node }: { node: string }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { data } = useQuery({
+    queryKey: ['cluster', 'draining', node],
+    queryFn: () => api.cluster.draining.query({ member: node }),
+    refetchInterval: REFRESH_MS,
+    enabled: can('cluster.draining'),
+  });
+  if (!data) return null;
+  const { left, handedOver, waitsFor } = data;
+  const progress = t('cluster.drain.left', { count: left, handedOver });
+  return <BodyText aria-live="polite">{waitsFor === '' ? progress : `${progress} (${waitsFor})`}</BodyText>;
 }

@@ -1,21 +1,81 @@
-/** Adds or edits an alert channel. */
-import { FileInput, PasswordInput, TextInput } from '@mantine/core';
+/** One alert channel: its row with target, status and test button, and its dialog. */
+
+import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatDateTime } from '../../../components/format.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import type { Channel } from './channel-row.tsx';
 
-interface DialogProps {
+export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
+
+interface ChannelItemProps {
+  readonly channel: Channel;
+  onEdit(): void;
+  onRemove(): void;
+}
+
+export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { name, kind, target, least, sentAtMs, failure } = channel;
+  const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
+  const button = (needs: string, text: string, onClick: () => void, loading = false) =>
+    can(needs) && (
+      <RowButton aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
+        {text}
+      </RowButton>
+    );
+  return (
+    <Stack className="sg-row" gap={4}>
+      <RowTitle>{name}</RowTitle>
+      <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}</LongText>
+      {failure !== null && (
+        <StatusBadge tone="bad" wraps>
+          {t('alarms.fails', {
+            time: formatDateTime(failure.sinceMs),
+            problem: failure.problem,
+          })}
+        </StatusBadge>
+      )}
+      {failure === null && sentAtMs !== null && (
+        <StatusBadge tone="none" wraps>
+          {t('alarms.lastSent', { time: formatDateTime(sentAtMs) })}
+        </StatusBadge>
+      )}
+      <Group gap="xs" my={4}>
+        {button('alarms.test', t('alarms.test'), () => test.mutate(), test.isPending)}
+        {button('alarms.setChannel', t('alarms.edit'), onEdit)}
+        {button('alarms.removeChannel', t('alarms.remove'), onRemove)}
+      </Group>
+      {test.data && (
+        <Notice tone={test.data.problem === null ? 'calm' : 'bad'}>
+          {test.data.problem === null
+            ? t('alarms.sent')
+            : t('alarms.notSent', { problem: test.data.problem })}
+        </Notice>
+      )}
+      <ErrorNotice error={test.error} />
+    </Stack>
+  );
+}
+
+interface ChannelDialogProps {
   /** Null for a new channel. */
   readonly channel: Channel | null;
   readonly taken: readonly Channel[];
   onClose(): void;
 }
 
-export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
+/** Adds or edits an alert channel. */
+export function ChannelDialog({ channel, taken, onClose }: ChannelDialogProps) {
   const { t } = useTranslation();
   const isTargetHidden = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
   const form = useForm({

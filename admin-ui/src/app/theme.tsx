@@ -1,10 +1,15 @@
 /** The UI's theme. Text has at least 4.5:1 contrast on every background (WCAG 2.2, 1.4.3). */
+
 import {
   type CSSVariablesResolver,
   createTheme,
   localStorageColorSchemeManager,
   type MantineColorsTuple,
+  MantineProvider,
+  mergeThemeOverrides,
 } from '@mantine/core';
+import { type ReactNode, useMemo } from 'react';
+import { useTranslation } from 'react-i18next';
 
 /** The brand green. */
 const seal: MantineColorsTuple = [
@@ -33,7 +38,7 @@ const dark: MantineColorsTuple = [
   '#0f1418',
 ];
 
-export const theme = createTheme({
+const theme = createTheme({
   colors: { seal, dark },
   primaryColor: 'seal',
   primaryShade: { light: 8, dark: 8 },
@@ -56,7 +61,7 @@ export const theme = createTheme({
   },
 });
 
-export const cssVariables: CSSVariablesResolver = () => ({
+const cssVariables: CSSVariablesResolver = () => ({
   variables: {},
   light: {
     '--mantine-color-body': '#f6f7f6',
@@ -94,15 +99,46 @@ export const cssVariables: CSSVariablesResolver = () => ({
   },
 });
 
-export const colourScheme = localStorageColorSchemeManager({ key: 'sealgate-colour-scheme' });
+const colourScheme = localStorageColorSchemeManager({ key: 'sealgate-colour-scheme' });
 
 const nonce = document.querySelector<HTMLMetaElement>('meta[name="style-nonce"]')?.content ?? '';
 
 /** The Content Security Policy allows only style elements that carry this page load's nonce. */
-export const styleNonce = (): string => nonce;
+const styleNonce = (): string => nonce;
 
 declare global {
   /** Read by the library that locks scrolling behind a dialog. */
   var __webpack_nonce__: string | undefined;
 }
 globalThis.__webpack_nonce__ = nonce;
+
+/** Configures Mantine with our theme, and with translated labels for buttons that have none or only English ones. */
+export function ThemeProvider({ children }: { children: ReactNode }) {
+  const { t } = useTranslation();
+  const localisedTheme = useMemo(
+    () =>
+      mergeThemeOverrides(theme, {
+        components: {
+          FileInput: { defaultProps: { clearButtonProps: { 'aria-label': t('dryRun.withoutFile') } } },
+          PasswordInput: {
+            defaultProps: {
+              visibilityToggleFocusable: true,
+              visibilityToggleButtonProps: { 'aria-label': t('signIn.show') },
+            },
+          },
+        },
+      }),
+    [t],
+  );
+  return (
+    <MantineProvider
+      theme={localisedTheme}
+      cssVariablesResolver={cssVariables}
+      defaultColorScheme="auto"
+      colorSchemeManager={colourScheme}
+      getStyleNonce={styleNonce}
+    >
+      {children}
+    </MantineProvider>
+  );
+}
