@@ -1,5 +1,7 @@
 /** Dialogs that submit a form. They own the buttons, the pending state and the error message. */
+
 import { Button, Group, Textarea, TextInput } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import {
   cloneElement,
   type FormEvent,
@@ -85,6 +87,13 @@ export function FormDialog<Result>(props: FormDialogProps<Result>) {
     </Dialog>
   );
 }
+
+/** The props for a dialog whose texts are `<topic>.title`, `<topic>.text` and `<topic>.action`. */
+export const dialogTexts = (t: TFunction, topic: string, values: Record<string, unknown> = {}) => ({
+  title: t(`${topic}.title`, values),
+  explanation: t(`${topic}.text`, values),
+  action: t(`${topic}.action`),
+});
 
 export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
   /** Set to false if the reason is optional. */

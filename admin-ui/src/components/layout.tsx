@@ -1,4 +1,5 @@
 /** The building blocks of a page: header, surfaces, empty states and key figures. */
+
 import {
   Box,
   Group,
@@ -8,7 +9,9 @@ import {
   Text,
   Title,
 } from '@mantine/core';
+import type { Icon } from '@tabler/icons-react';
 import { type ReactNode, useEffect, useId } from 'react';
+import { useTranslation } from 'react-i18next';
 import { focusHeading } from './focus.ts';
 import { formatNumber } from './format.tsx';
 import { Hint } from './text.tsx';
@@ -101,6 +104,16 @@ export function EmptyState({ icon, title, children, action }: EmptyStateProps) {
     >
       {action !== undefined && <MantineEmptyState.Actions>{action}</MantineEmptyState.Actions>}
     </MantineEmptyState>
+  );
+}
+
+/** An `EmptyState` with the texts `<topic>.title` and `<topic>.text`. */
+export function EmptyList({ icon: Icon, topic, action }: { icon: Icon; topic: string; action?: ReactNode }) {
+  const { t } = useTranslation();
+  return (
+    <EmptyState icon={<Icon />} title={t(`${topic}.title`)} action={action}>
+      {t(`${topic}.text`)}
+    </EmptyState>
   );
 }
 

@@ -16,13 +16,7 @@ const ICONS = {
   none: IconInfoCircle,
 };
 
-interface NoticeProps {
-  readonly tone: Tone;
-  readonly title?: string;
-  readonly children?: ReactNode;
-}
-
-export function Notice({ tone, title, children }: NoticeProps) {
+export function Notice({ tone, title, children }: { tone: Tone; title?: string; children?: ReactNode }) {
   const Icon = ICONS[tone];
   return (
     <div className="sg-notice" data-tone={tone} role={tone === 'bad' ? 'alert' : 'status'}>

@@ -2,12 +2,14 @@
  * A form that edits a policy as a draft and saves it with a reason. It is read-only for operators who may not change
  * the policy.
  */
-import { Button, Group, Stack } from '@mantine/core';
+
+import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import type { QueryKey } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { ReasonButton } from './form-dialog.tsx';
+import { Surface } from './layout.tsx';
 import { type Form, useForm } from './use-form.ts';
 
 interface PolicyFormProps<Policy extends object> {
@@ -49,5 +51,14 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
         )}
       </Stack>
     </fieldset>
+  );
+}
+
+/** A titled group of a policy's fields. */
+export function PolicySection({ title, children }: { title: string; children: ReactNode }) {
+  return (
+    <Surface title={title}>
+      <SimpleGrid cols={{ base: 1, sm: 2 }}>{children}</SimpleGrid>
+    </Surface>
   );
 }

@@ -42,8 +42,15 @@ describe('the admin UI texts', () => {
   it('exist for every key that a page uses', () => {
     const missing: string[] = [];
     for (const file of globSync('admin-ui/src/**/*.{ts,tsx}')) {
-      for (const match of readFileSync(file, 'utf8').matchAll(/\bt\(\s*'([^']+)'/g)) {
-        const key = match[1]!;
+      const source = readFileSync(file, 'utf8');
+      const keysOf = (pattern: RegExp, suffixes: string[]): string[] =>
+        [...source.matchAll(pattern)].flatMap((match) => suffixes.map((suffix) => match[1] + suffix));
+      const keys = [
+        ...keysOf(/\bt\(\s*'([^']+)'/g, ['']),
+        ...keysOf(/<EmptyList\s[^>]*?topic="([^"]+)"/g, ['.title', '.text']),
+        ...keysOf(/dialogTexts\(t, '([^']+)'/g, ['.title', '.text', '.action']),
+      ];
+      for (const key of keys) {
         if (!english.has(key) && !english.has(`${key}_other`)) missing.push(`${file}: ${key}`);
       }
     }

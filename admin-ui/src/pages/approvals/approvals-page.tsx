@@ -1,22 +1,24 @@
 /** Four-eyes approval: open requests, recent decisions, and the actions that require approval. */
-import { Button, Group, Stack } from '@mantine/core';
+
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { approvalsQuery } from '../../api/queries.ts';
-import type { ApprovalRow } from '../../api/types.ts';
+import { api, isApiError } from '../../api/client.ts';
+import { approvalPolicyQuery, approvalsQuery } from '../../api/queries.ts';
+import type { ApprovalPolicy, ApprovalRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { RowButton, SecondaryButton } from '../../components/buttons.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader } from '../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../components/links.tsx';
 import { ListCard } from '../../components/lists.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { ApprovalPolicyCard } from './approval-policy-card.tsx';
+import { toast } from '../../components/toast.tsx';
 
 const REFRESH_MS = 10_000; // The requester waits on this page for the approver.
 const PAST_ROWS = 50; // The server's limit.
@@ -27,15 +29,10 @@ export function ApprovalsPage() {
   const { t } = useTranslation();
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
   const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
-
-  const empty = (
-    <EmptyState icon={<IconUsers />} title={t('approvals.none.title')}>
-      {t('approvals.none.text')}
-    </EmptyState>
-  );
   const list = (title: string, rows: readonly ApprovalRow[], cut: string | false = false) => (
     <ListCard
-      {...{ title, rows, cut, empty }}
+      {...{ title, rows, cut }}
+      empty={<EmptyList icon={IconUsers} topic="approvals.none" />}
       columns={[
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
         { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },
@@ -75,9 +72,7 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
   return (
     <ReasonDialog
       opened={deciding !== null}
-      title={t(`approvals.${decision}.title`)}
-      explanation={t(`approvals.${decision}.text`, { by: deciding?.row.askedBy.replace('operator/', '') })}
-      action={t(`approvals.${decision}.action`)}
+      {...dialogTexts(t, `approvals.${decision}`, { by: deciding?.row.askedBy.replace('operator/', '') })}
       dangerous={decision === 'approve'}
       onClose={onClose}
       onConfirm={async (reason) =>
@@ -188,5 +183,78 @@ function AboutValue({ name, value }: { name: string; value: string }) {
     <TextLink size="sm" {...certificateLink(value)}>
       {t(`technology.${technology}`)} {fingerprint.slice(0, 16)}…
     </TextLink>
+  );
+}
+
+/** Chooses which actions require four-eyes approval. An action can be selected only if at least two operators may perform it. */
+function ApprovalPolicyCard() {
+  const { t } = useTranslation();
+  const query = useQuery(approvalPolicyQuery);
+  return (
+    <Surface title={t('consentPolicy.title')}>
+      <QueryResult query={query}>{(policy) => <Policy policy={policy} />}</QueryResult>
+    </Surface>
+  );
+}
+
+function Policy({ policy }: { policy: ApprovalPolicy }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [draft, setDraft] = useState<ApprovalPolicy['demandedFor'] | null>(null);
+  const { demandedFor, acts, ownActs, persons } = policy;
+  const shown = draft ?? demandedFor;
+  const isChanged = acts.some((action) => shown.includes(action) !== demandedFor.includes(action));
+  const [saving, setSaving] = useState(false);
+  const canRequire = (action: string): boolean => (persons[action] ?? 0) > 1;
+
+  const save = async (reason: string): Promise<void> => {
+    try {
+      await api.approvals.setPolicy.mutate({ acts: [...shown], reason });
+      toast(t('consentPolicy.done'));
+    } catch (error) {
+      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
+      toast(t('approvals.asked'));
+    }
+    setDraft(null);
+  };
+  return (
+    <Stack gap="sm">
+      <BodyText>{t('consentPolicy.text')}</BodyText>
+      {!acts.some(canRequire) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
+      {acts.map((action) => (
+        <Checkbox
+          key={action}
+          label={t(`guardedAct.${action}`)}
+          checked={shown.includes(action)}
+          description={!canRequire(action) && acts.some(canRequire) && t('consentPolicy.noSecond')}
+          disabled={
+            !can('approvals.setPolicy') ||
+            !ownActs.includes(action) ||
+            (!canRequire(action) && !demandedFor.includes(action))
+          }
+          onChange={({ currentTarget: { checked } }) =>
+            setDraft(checked ? [...shown, action] : shown.filter((one) => one !== action))
+          }
+        />
+      ))}
+      {isChanged && (
+        <Group>
+          <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
+          <SecondaryButton onClick={() => setDraft(null)}>{t('cancel')}</SecondaryButton>
+          <BodyText role="status">{t('consentPolicy.unsaved')}</BodyText>
+        </Group>
+      )}
+      <ReasonDialog
+        opened={saving}
+        title={t('consentPolicy.saveTitle')}
+        explanation={t(
+          demandedFor.some((action) => !shown.includes(action)) ? 'consentPolicy.less' : 'consentPolicy.more',
+        )}
+        action={t('consentPolicy.save')}
+        onClose={() => setSaving(false)}
+        onConfirm={save}
+        invalidates={[['approvals']]}
+      />
+    </Stack>
   );
 }

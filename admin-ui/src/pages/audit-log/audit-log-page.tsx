@@ -1,4 +1,5 @@
 /** The audit log: a read-only view of who changed what, when and why. */
+
 import { Group, NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
@@ -10,10 +11,10 @@ import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
-import { fetchByCursor } from '../../components/fetch-pages.ts';
 import { SearchField } from '../../components/fields.tsx';
 import { ReasonButton } from '../../components/form-dialog.tsx';
 import { Card, EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { fetchByCursor } from '../../components/list-view.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { MoreButton } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';

@@ -8,7 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { urlAt } from '../../api/past.ts';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader } from '../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { ListCard } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
@@ -38,9 +38,7 @@ export function ChangesPage() {
       <AuditLogTabs />
       <RangeForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
       {from === '' ? (
-        <EmptyState icon={<IconHistory />} title={t('past.difference.choose.title')}>
-          {t('past.difference.choose.text')}
-        </EmptyState>
+        <EmptyList icon={IconHistory} topic="past.difference.choose" />
       ) : (
         <Comparison key={`${from} ${to} ${run}`} from={from} to={to || 'now'} />
       )}
@@ -135,11 +133,7 @@ function Differences({ result: { from, to, events, total, rows } }: { result: Di
         rows={rows}
         columns={columns}
         renderRow={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
-        empty={
-          <EmptyState icon={<IconHistory />} title={t('past.difference.none.title')}>
-            {t('past.difference.none.text')}
-          </EmptyState>
-        }
+        empty={<EmptyList icon={IconHistory} topic="past.difference.none" />}
       />
     </>
   );

@@ -8,7 +8,7 @@ import { api } from '../../api/client.ts';
 import type { HistorySubject } from '../../auth/history-link.tsx';
 import { useSession } from '../../auth/use-session.ts';
 import { InlineForm } from '../../components/forms.tsx';
-import { EmptyState, PageHeader } from '../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
 import { ListCard } from '../../components/lists.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
@@ -37,9 +37,7 @@ export function HistoryPage() {
       <AuditLogTabs />
       <SubjectForm key={JSON.stringify(subject)} subject={subject} />
       {subject.id === '' ? (
-        <EmptyState icon={<IconHistory />} title={t('past.history.choose.title')}>
-          {t('past.history.choose.text')}
-        </EmptyState>
+        <EmptyList icon={IconHistory} topic="past.history.choose" />
       ) : (
         <History subject={subject} />
       )}
@@ -103,11 +101,7 @@ function History({ subject }: { subject: HistorySubject }) {
                 {rule && rule.kind !== 'moved' && <DraftDiff before={rule.before} after={rule.after} />}
               </EventItem>
             )}
-            empty={
-              <EmptyState icon={<IconHistory />} title={t('past.history.none.title')}>
-                {t('past.history.none.text')}
-              </EmptyState>
-            }
+            empty={<EmptyList icon={IconHistory} topic="past.history.none" />}
           />
           {subject.of === 'operator' && (
             <BodyText>

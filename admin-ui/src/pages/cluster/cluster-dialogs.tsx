@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { approvalPolicyQuery } from '../../api/queries.ts';
 import type { ClusterMember, ClusterStatus } from '../../api/types.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
@@ -72,9 +72,7 @@ function CreateClusterDialog({ onClose }: { onClose(): void }) {
   });
   return (
     <ReasonDialog
-      title={t('cluster.form.title')}
-      explanation={t('cluster.form.text')}
-      action={t('cluster.form.action')}
+      {...dialogTexts(t, 'cluster.form')}
       needed={false}
       blocked={!plan.isSuccess}
       onClose={onClose}
@@ -161,9 +159,7 @@ function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   return (
     <ReasonDialog
-      title={t('cluster.callOff.title')}
-      explanation={t('cluster.callOff.text')}
-      action={t('cluster.callOff.action')}
+      {...dialogTexts(t, 'cluster.callOff')}
       onClose={onClose}
       onConfirm={(reason) => api.cluster.recover.mutate({ confirmDead: [], cancel: true, reason })}
       success={t('cluster.callOff.done')}
@@ -185,9 +181,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
   const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
     <ReasonDialog
-      title={t('cluster.recover.title')}
-      explanation={t('cluster.recover.text', { generation: status.generation + 1 })}
-      action={t('cluster.recover.action')}
+      {...dialogTexts(t, 'cluster.recover', { generation: status.generation + 1 })}
       word={self}
       dangerous
       blocked={dead.length === 0 && !isExternal}
@@ -270,9 +264,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   };
   return (
     <ReasonDialog
-      title={t('cluster.remove.title', { name })}
-      explanation={t('cluster.remove.text')}
-      action={t('cluster.remove.action')}
+      {...dialogTexts(t, 'cluster.remove', { name })}
       word={name}
       dangerous
       onClose={onClose}

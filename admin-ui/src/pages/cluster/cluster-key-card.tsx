@@ -7,7 +7,7 @@ import { invalidate } from '../../api/query-client.ts';
 import type { MasterKeyStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
-import { ReasonButton } from '../../components/form-dialog.tsx';
+import { dialogTexts, ReasonButton } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
@@ -95,9 +95,7 @@ function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKey
     <Group>
       <ReasonButton
         button={<SecondaryButton>{t(`${texts}.action`)}</SecondaryButton>}
-        title={t(`${texts}.title`)}
-        explanation={t(`${texts}.text`)}
-        action={t(`${texts}.action`)}
+        {...dialogTexts(t, texts)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
         onDone={() => invalidate(['master-key'])}
       />

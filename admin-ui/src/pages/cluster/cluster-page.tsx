@@ -9,7 +9,7 @@ import { AT } from '../../api/past.ts';
 import type { ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton } from '../../components/buttons.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { toast } from '../../components/toast.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
@@ -84,9 +84,7 @@ function Standalone({ onForm }: { onForm: (() => void) | null }) {
   const action = onForm && <Button onClick={onForm}>{t('cluster.form.action')}</Button>;
   return (
     <Surface flush>
-      <EmptyState icon={<IconServer2 />} title={t('cluster.single.title')} action={action ?? undefined}>
-        {t('cluster.single.text')}
-      </EmptyState>
+      <EmptyList icon={IconServer2} topic="cluster.single" action={action ?? undefined} />
     </Surface>
   );
 }

@@ -65,13 +65,8 @@ function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: str
 }
 
 /** Draining has failed, and the member stays until the operator decides how to continue. */
-function ResumeReplacement({
-  replacement: { node, name, reason },
-  why,
-}: {
-  replacement: ClusterReplacement;
-  why: string;
-}) {
+function ResumeReplacement({ replacement, why }: { replacement: ClusterReplacement; why: string }) {
+  const { node, name, reason } = replacement;
   const { t } = useTranslation();
   const form = useForm({ withoutDrain: false });
   const resume = useAction(() => api.cluster.replace.mutate({ member: node, ...form.values, reason }), {

@@ -10,7 +10,7 @@ import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '../../api/types.ts'
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { TextField } from '../../components/fields.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -135,9 +135,7 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
     version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
   return (
     <ReasonDialog
-      title={t('upgrade.begin.title')}
-      explanation={t('upgrade.begin.text')}
-      action={t('upgrade.begin.action')}
+      {...dialogTexts(t, 'upgrade.begin')}
       blocked={!isPossible}
       onClose={onClose}
       onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
@@ -179,13 +177,8 @@ function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: Upgrad
   );
 }
 
-function ResumeUpgradeDialog({
-  upgrade: { gateways, done, step },
-  onClose,
-}: {
-  upgrade: UpgradeRow;
-  onClose(): void;
-}) {
+function ResumeUpgradeDialog({ upgrade, onClose }: { upgrade: UpgradeRow; onClose(): void }) {
+  const { gateways, done, step } = upgrade;
   const { t } = useTranslation();
   const form = useForm({ withoutDrain: false });
   return (

@@ -7,8 +7,7 @@ import { useTranslation } from 'react-i18next';
 import type { QuarantineList } from '../../api/types.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
-import { fetchByCursor } from '../../components/fetch-pages.ts';
-import type { Column } from '../../components/list-view.ts';
+import { type Column, fetchByCursor } from '../../components/list-view.ts';
 import { Notice } from '../../components/notice.tsx';
 import { Hint } from '../../components/text.tsx';
 

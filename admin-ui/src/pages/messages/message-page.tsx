@@ -7,17 +7,21 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { urlAt } from '../../api/past.ts';
-import type { MessageTrace } from '../../api/types.ts';
+import type { MessageTrace, Replay } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { ActionButton } from '../../components/buttons.tsx';
 import { formatBytes, formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Fact, Hint, ItemTitle, StatusBadge } from '../../components/text.tsx';
+import { BodyText, Fact, Hint, ItemTitle, StatusBadge } from '../../components/text.tsx';
+import { useAction } from '../../components/use-action.ts';
+import { resultText } from '../../locale/reasons.ts';
+import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
 import { describeGateway, SilentNotice, STATE_TONES } from './message-row.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
-import { ReplayCard } from './replay-card.tsx';
 import { StageProgress, TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
@@ -44,9 +48,7 @@ export function MessagePage() {
           <Stack gap="lg">
             <SilentNotice silent={silent} />
             {mail === null ? (
-              <EmptyState icon={<IconMailOff />} title={t('mail.unknown.title')}>
-                {t('mail.unknown.text')}
-              </EmptyState>
+              <EmptyList icon={IconMailOff} topic="mail.unknown" />
             ) : (
               <TraceView mail={mail} />
             )}
@@ -154,5 +156,60 @@ function Facts({ mail }: { mail: MessageTrace }) {
         </DataList>
       </SimpleGrid>
     </Surface>
+  );
+}
+
+/** Replays the decision for a message with the rules of that time. Shows any differences, and the value that each condition saw. */
+function ReplayCard({ mail }: { mail: MessageTrace }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { spoolId, looks } = mail;
+  const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
+    invalidates: [['mail', spoolId]],
+  });
+  if (!can('decisions.replay')) return null;
+  return (
+    <Card title={t('replay.title')}>
+      <BodyText>{t('replay.lead')}</BodyText>
+      <ActionButton action={replay}>{t('replay.action')}</ActionButton>
+      <Stack gap="md" aria-live="polite">
+        {replay.data && <Replayed replay={replay.data} />}
+      </Stack>
+      {looks.map(({ atMs, by }) => (
+        <Hint key={`${atMs} ${by}`}>{t('replay.look', { time: formatDateTime(atMs), by })}</Hint>
+      ))}
+    </Card>
+  );
+}
+
+function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {recipients.map((one) => (
+        <Stack key={one.recipient} gap="xs">
+          <Group gap="sm" justify="space-between">
+            <ItemTitle>{one.recipient}</ItemTitle>
+            <StatusBadge tone={one.differences.length === 0 ? 'good' : 'bad'}>
+              {t(one.differences.length === 0 ? 'replay.same' : 'replay.differs')}
+            </StatusBadge>
+          </Group>
+          <BodyText>{resultText(one, t)}</BodyText>
+          {one.differences.map(({ what, before, now }) => (
+            <Notice key={`${what} ${now}`} tone="bad" title={t(`replay.what.${what}`)}>
+              <BodyText>{t('replay.before', { value: before })}</BodyText>
+              <BodyText>{t('replay.now', { value: now })}</BodyText>
+            </Notice>
+          ))}
+          <EvaluatedRules
+            rules={one.asked.map((evaluated) => ({ ...evaluated, matched: evaluated.holds, why: '' }))}
+          />
+        </Stack>
+      ))}
+      {missing.length > 0 && (
+        <Notice tone="warn" title={t('replay.missing', { recipients: missing.join(', ') })} />
+      )}
+      {silent.length > 0 && <Notice tone="warn" title={t('replay.silent', { names: silent.join(', ') })} />}
+    </>
   );
 }

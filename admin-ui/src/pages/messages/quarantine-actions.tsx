@@ -13,12 +13,7 @@ type ActionName = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
 
 const TEXT_CHARS_MAX = 300;
 
-interface QuarantineActionsProps {
-  readonly mails: readonly QuarantineRow[];
-  onDone?(): void;
-}
-
-export function QuarantineActions({ mails, onDone }: QuarantineActionsProps) {
+export function QuarantineActions({ mails, onDone }: { mails: readonly QuarantineRow[]; onDone?(): void }) {
   const { t } = useTranslation();
   const can = useCan();
   const [action, setAction] = useState<ActionName | null>(null);

@@ -6,7 +6,7 @@ import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, RowButton } from '../../components/buttons.tsx';
 import { BounceTextField } from '../../components/fields.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useAction } from '../../components/use-action.ts';
@@ -47,9 +47,7 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
       <RowButton onClick={() => setAction('remove')}>{t('queued.remove.action')}</RowButton>
       <ReasonDialog
         opened={action !== null}
-        title={t(`queued.${shown}.title`)}
-        explanation={t(`queued.${shown}.text`)}
-        action={t(`queued.${shown}.action`)}
+        {...dialogTexts(t, `queued.${shown}`)}
         dangerous={shown !== 'stop'}
         onClose={() => setAction(null)}
         onConfirm={perform}

@@ -7,7 +7,7 @@ import { api } from '../../api/client.ts';
 import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
@@ -182,9 +182,7 @@ function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
       )}
       <ReasonDialog
         opened={confirming}
-        title={t('recall.title')}
-        explanation={t('recall.text', { recipient })}
-        action={t('recall.action')}
+        {...dialogTexts(t, 'recall', { recipient })}
         dangerous
         onClose={() => setConfirming(false)}
         onConfirm={(reason) => api.webmail.recall.mutate({ spoolId, recipient, reason })}

@@ -20,13 +20,8 @@ export interface OperatorChange {
   readonly operator: OperatorRow;
 }
 
-interface OperatorDialogProps {
-  readonly change: OperatorChange | null;
-  onClose(): void;
-}
-
 /** Changes an operator's roles, organisation, password or enabled state, asking for a reason. */
-export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
+export function OperatorDialog({ change, onClose }: { change: OperatorChange | null; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ roles: [] as readonly string[], scope: '' });
   const { setValues } = form;
@@ -91,13 +86,8 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
   );
 }
 
-interface CreateOperatorDialogProps {
-  readonly opened: boolean;
-  onClose(): void;
-}
-
 /** Creates an operator and shows the initial password once. */
-export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogProps) {
+export function CreateOperatorDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ id: '', name: '', roles: [] as readonly string[], organisation: '' });
   const { id, name, roles, organisation } = form.values;

@@ -90,20 +90,12 @@ export function OrganisationsPage() {
           />
         )}
       </QueryResult>
-      {step && <StepDialog step={step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}
+      {step && <StepDialog {...step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}
     </>
   );
 }
 
-function StepDialog({
-  step: { action, name },
-  domains,
-  onClose,
-}: {
-  step: Step;
-  domains: string[];
-  onClose(): void;
-}) {
+function StepDialog({ action, name, domains, onClose }: Step & { domains: string[]; onClose(): void }) {
   const { t } = useTranslation();
   /** The new organisation's name, or the domain to assign. */
   const form = useForm({ value: '' });

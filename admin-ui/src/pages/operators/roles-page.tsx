@@ -9,7 +9,7 @@ import { invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
 import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
@@ -59,11 +59,7 @@ export function RolesPage() {
                 { label: t('operators.title'), value: (role) => role.operators.join(', ') },
               ]}
               renderRow={renderRow}
-              empty={
-                <EmptyState icon={<IconUserShield />} title={t('roles.none.title')}>
-                  {t('roles.none.text')}
-                </EmptyState>
-              }
+              empty={<EmptyList icon={IconUserShield} topic="roles.none" />}
             />
             {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
           </Surface>

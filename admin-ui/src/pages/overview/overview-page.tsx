@@ -1,22 +1,24 @@
 /** The overview: health, alerts, key figures, processes and recent messages. */
 
-import { Group, List, SimpleGrid, Stack } from '@mantine/core';
+import { Button, Group, List, SimpleGrid, Stack } from '@mantine/core';
 import { IconArrowRight } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
 import { overviewQuery } from '../../api/queries.ts';
 import type { Alarm, GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
+import { actionProps } from '../../components/buttons.tsx';
 import { formatBytes } from '../../components/format.tsx';
 import { Card, Figure, PageHeader, Surface } from '../../components/layout.tsx';
 import { ButtonLink } from '../../components/links.tsx';
-import { Notice } from '../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 import { AlertLink, alertText } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
-import { SetupOffer } from '../system/setup/setup-offer.tsx';
+import { useSetup } from '../system/setup/use-setup.ts';
 import { FlowCard } from './flow-card.tsx';
 import { ClusterCard, ExpiringCard, RecentMessages } from './summary-cards.tsx';
 
@@ -183,5 +185,27 @@ function AlertList({ alarms }: { alarms: readonly Alarm[] }) {
         );
       })}
     </Stack>
+  );
+}
+
+/** Offers the setup wizard on a new gateway's overview, until it is completed or declined. */
+function SetupOffer() {
+  const { t } = useTranslation();
+  const { data: state, refetch } = useSetup();
+  const decline = useMutation({ mutationFn: () => api.setup.decline.mutate({}), onSuccess: () => refetch() });
+  if (!state?.isOffered) return null;
+  return (
+    <Surface title={t('setup.offer.title')}>
+      <BodyText>{t('setup.offer.text')}</BodyText>
+      <ErrorNotice error={decline.error} />
+      <Group mt="md" gap="sm">
+        <ButtonLink to="/system/setup">
+          {t(Object.keys(state.answers).length > 0 ? 'setup.offer.goOn' : 'setup.offer.begin')}
+        </ButtonLink>
+        <Button variant="subtle" {...actionProps(decline)}>
+          {t('setup.offer.decline')}
+        </Button>
+      </Group>
+    </Surface>
   );
 }

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterSummary } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { Card, EmptyState, Surface } from '../../components/layout.tsx';
+import { Card, EmptyList, Surface } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, StatusBadge } from '../../components/text.tsx';
@@ -97,9 +97,7 @@ export function RecentMessages() {
       <QueryResult query={query}>
         {({ rows }) =>
           rows.length === 0 ? (
-            <EmptyState icon={<IconMail />} title={t('mails.none.title')}>
-              {t('mails.none.text')}
-            </EmptyState>
+            <EmptyList icon={IconMail} topic="mails.none" />
           ) : (
             rows.map((row) => <MessageItem key={row.spoolId} row={row} />)
           )

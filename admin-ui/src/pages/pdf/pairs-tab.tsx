@@ -12,7 +12,7 @@ import { Dialog } from '../../components/dialog.tsx';
 import { SelectField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../components/format.tsx';
-import { EmptyState, Figure } from '../../components/layout.tsx';
+import { EmptyList, Figure } from '../../components/layout.tsx';
 import { PagedList } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -45,11 +45,7 @@ export function PairsTab() {
             onAction={(action) => setChosen({ row, action })}
           />
         )}
-        empty={
-          <EmptyState icon={<IconFileText />} title={t('pdf.none.title')}>
-            {t('pdf.none.text')}
-          </EmptyState>
-        }
+        empty={<EmptyList icon={IconFileText} topic="pdf.none" />}
       />
       <ActionDialog chosen={chosen} onClose={() => setChosen(null)} />
       <ShowDialog row={chosen?.action === 'show' ? chosen.row : null} onClose={() => setChosen(null)} />

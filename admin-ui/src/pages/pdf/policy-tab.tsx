@@ -1,13 +1,12 @@
 /** The PDF mail policy: how passwords are generated and delivered, and what is left unencrypted. */
-import { Code, NativeSelect, NumberInput, SimpleGrid, Switch, TextInput } from '@mantine/core';
+import { Code, NativeSelect, NumberInput, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { NumberField } from '../../components/fields.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { PolicyForm } from '../../components/policy-form.tsx';
+import { PolicyForm, PolicySection } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
@@ -33,15 +32,9 @@ export function PolicyTab() {
         >
           {(form) => (
             <>
-              <Surface title={t('pdf.policy.passwords')}>
-                <PasswordFields form={form} />
-              </Surface>
-              <Surface title={t('pdf.policy.registration')}>
-                <RegistrationFields form={form} />
-              </Surface>
-              <Surface title={t('pdf.policy.sending')}>
-                <SendingFields form={form} />
-              </Surface>
+              <PasswordFields form={form} />
+              <RegistrationFields form={form} />
+              <SendingFields form={form} />
               {form.values.delivery === 'messenger' && messengerKey !== '' && (
                 <BodyText>
                   {t('pdf.policy.messengerKey')} <Code>{messengerKey}</Code>
@@ -62,7 +55,7 @@ interface FieldsProps {
 function PasswordFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('pdf.policy.passwords')}>
       <Choice form={form} name="passwordPer" options={['pair', 'recipient']} />
       <Choice form={form} name="form" options={['digits', 'groups', 'words']} />
       <NumberField label={t('pdf.policy.bits')} min={80} max={256} {...form.field('bits')} />
@@ -86,14 +79,14 @@ function PasswordFields({ form }: FieldsProps) {
         label={t('pdf.policy.senderMayState', { command: form.values.commands.password })}
         {...form.checkbox('senderMayState')}
       />
-    </SimpleGrid>
+    </PolicySection>
   );
 }
 
 function RegistrationFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('pdf.policy.registration')}>
       <Switch label={t('pdf.policy.selfRegistration')} {...form.checkbox('selfRegistration')} />
       <NumberField
         label={t('pdf.policy.registrationDays')}
@@ -115,18 +108,18 @@ function RegistrationFields({ form }: FieldsProps) {
         {...form.field('replyExpiresAfterDays')}
       />
       <Switch label={t('pdf.policy.readOnline')} {...form.checkbox('readOnline')} />
-    </SimpleGrid>
+    </PolicySection>
   );
 }
 
 function SendingFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('pdf.policy.sending')}>
       <Choice form={form} name="encryption" options={['aes-256', 'aes-128']} />
       <Choice form={form} name="subject" options={['neutral', 'copied']} />
       <Switch label={t('pdf.policy.attachOriginal')} {...form.checkbox('attachOriginal')} />
-    </SimpleGrid>
+    </PolicySection>
   );
 }
 

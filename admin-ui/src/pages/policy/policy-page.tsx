@@ -10,7 +10,7 @@ import type { PolicyState, RuleSet } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyState, PageHeader } from '../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -66,7 +66,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
   if (editing) {
     return (
       <DraftEditor
-        book={start}
+        ruleSet={start}
         version={state.version}
         onClose={() => {
           setEditing(false);
@@ -106,7 +106,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
         {state.draft !== null && (
           <>
             <Tabs.Panel value="draft" pt="md">
-              <WeakCiphersNotice book={state.draft.book} />
+              <WeakCiphersNotice ruleSet={state.draft.book} />
               <RuleCards rules={state.draft.book.rules} />
             </Tabs.Panel>
             <Tabs.Panel value="difference" pt="md">
@@ -132,11 +132,7 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const scope = usePolicyScope();
   if (published === null || published.book.rules.length === 0) {
-    return (
-      <EmptyState icon={<IconListDetails />} title={t('rules.none.title')}>
-        {t('rules.none.text')}
-      </EmptyState>
-    );
+    return <EmptyList icon={IconListDetails} topic="rules.none" />;
   }
   return (
     <Stack gap="sm">
@@ -149,7 +145,7 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
         })}
         {published.reason !== '' && ` — ${published.reason}`}
       </Hint>
-      <WeakCiphersNotice book={published.book} />
+      <WeakCiphersNotice ruleSet={published.book} />
       <RuleSetNotes ruleSet={published} />
       <RuleCards
         rules={published.book.rules}
@@ -159,9 +155,9 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   );
 }
 
-function WeakCiphersNotice({ book }: { book: RuleSet }) {
+function WeakCiphersNotice({ ruleSet }: { ruleSet: RuleSet }) {
   const { t } = useTranslation();
-  const ciphers = book.weakCiphers ?? [];
+  const ciphers = ruleSet.weakCiphers ?? [];
   if (ciphers.length === 0) return null;
   return <Notice tone="warn" title={t('weakCiphers.on', { ciphers: ciphers.join(', ').toUpperCase() })} />;
 }

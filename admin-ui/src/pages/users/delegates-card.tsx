@@ -28,26 +28,24 @@ export function DelegatesCard() {
     <Card title={t('deputies.title')}>
       <QueryResult query={query}>
         {(rows) => (
-          <>
-            {rows.length === 0 && <Hint>{t('deputies.none')}</Hint>}
-            <RowList
-              name={t('deputies.title')}
-              rows={rows}
-              columns={[
-                { label: t('list.address'), value: (row) => row.address },
-                { label: t('list.who'), value: (row) => row.deputy },
-                { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
-                { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
-              ]}
-              renderRow={(row) => (
-                <DelegateItem
-                  key={row.address}
-                  row={row}
-                  onEnd={can('deputies.dismiss') ? () => setEnding(row.address) : null}
-                />
-              )}
-            />
-          </>
+          <RowList
+            name={t('deputies.title')}
+            rows={rows}
+            columns={[
+              { label: t('list.address'), value: (row) => row.address },
+              { label: t('list.who'), value: (row) => row.deputy },
+              { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
+              { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
+            ]}
+            renderRow={(row) => (
+              <DelegateItem
+                key={row.address}
+                row={row}
+                onEnd={can('deputies.dismiss') ? () => setEnding(row.address) : null}
+              />
+            )}
+            empty={<Hint>{t('deputies.none')}</Hint>}
+          />
         )}
       </QueryResult>
       {can('deputies.appoint') && (

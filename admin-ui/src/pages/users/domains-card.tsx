@@ -34,21 +34,19 @@ export function DomainsCard() {
     <Card title={t('domains.title')}>
       <QueryResult query={query}>
         {(domains) => (
-          <>
-            {domains.length === 0 && <Hint>{t('domains.none')}</Hint>}
-            <RowList
-              name={t('domains.title')}
-              rows={domains}
-              columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
-              renderRow={(row) => (
-                <DomainItem
-                  key={row.domain}
-                  row={row}
-                  onRemove={can('people.removeDomain') ? () => setRemoving(row.domain) : null}
-                />
-              )}
-            />
-          </>
+          <RowList
+            name={t('domains.title')}
+            rows={domains}
+            columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
+            renderRow={(row) => (
+              <DomainItem
+                key={row.domain}
+                row={row}
+                onRemove={can('people.removeDomain') ? () => setRemoving(row.domain) : null}
+              />
+            )}
+            empty={<Hint>{t('domains.none')}</Hint>}
+          />
         )}
       </QueryResult>
       {can('people.addDomain') && <AddDomain />}

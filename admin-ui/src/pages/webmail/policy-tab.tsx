@@ -1,13 +1,12 @@
 /** The policy for all mailboxes: the webmail URL, message retention, and limits on replies. */
 
-import { NativeSelect, SimpleGrid, Switch, TextInput } from '@mantine/core';
+import { NativeSelect, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { NumberField } from '../../components/fields.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { PolicyForm } from '../../components/policy-form.tsx';
+import { PolicyForm, PolicySection } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
@@ -31,15 +30,9 @@ export function PolicyTab() {
         >
           {(form) => (
             <>
-              <Surface title={t('webmail.policy.place')}>
-                <LocationFields form={form} />
-              </Surface>
-              <Surface title={t('webmail.policy.mailbox')}>
-                <MailboxFields form={form} />
-              </Surface>
-              <Surface title={t('webmail.policy.answers')}>
-                <ReplyFields form={form} />
-              </Surface>
+              <LocationFields form={form} />
+              <MailboxFields form={form} />
+              <ReplyFields form={form} />
             </>
           )}
         </PolicyForm>
@@ -55,7 +48,7 @@ interface FieldsProps {
 function LocationFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('webmail.policy.place')}>
       <TextInput
         type="url"
         label={t('webmail.policy.url')}
@@ -69,7 +62,7 @@ function LocationFields({ form }: FieldsProps) {
         placeholder="example.com"
         {...form.parsed('look', (text) => text.trim().toLowerCase() || null)}
       />
-    </SimpleGrid>
+    </PolicySection>
   );
 }
 
@@ -97,7 +90,7 @@ function PolicyNumber({ form, name, range: [min, max], help }: PolicyNumberProps
 function MailboxFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('webmail.policy.mailbox')}>
       <PolicyNumber form={form} name="keepDays" range={[1, 3650]} help={t('webmail.policy.keepHelp')} />
       <PolicyNumber
         form={form}
@@ -117,15 +110,16 @@ function MailboxFields({ form }: FieldsProps) {
         {...form.parsed('resetCommand', (text) => text.trim().toLowerCase())}
       />
       <Switch label={t('webmail.policy.readReceipts')} {...form.checkbox('readReceipts')} />
-    </SimpleGrid>
+    </PolicySection>
   );
 }
 
 function ReplyFields({ form }: FieldsProps) {
+  const { t } = useTranslation();
   return (
-    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+    <PolicySection title={t('webmail.policy.answers')}>
       <PolicyNumber form={form} name="filesMax" range={[1, 100]} />
       <PolicyNumber form={form} name="attachmentsMbMax" range={[1, 1000]} />
-    </SimpleGrid>
+    </PolicySection>
   );
 }

@@ -11,7 +11,7 @@ import { useCan, useSession } from '../../auth/use-session.ts';
 import { AddButton, CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatBytes, RelativeTime } from '../../components/format.tsx';
-import { EmptyState, Surface } from '../../components/layout.tsx';
+import { EmptyList, Surface } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, ItemTitle, StatusBadge } from '../../components/text.tsx';
@@ -58,11 +58,7 @@ export function ServersTab() {
                 )}
               </Group>
             ))}
-            {servers.length === 0 && (
-              <EmptyState icon={<IconServer2 />} title={t('webmail.noServer.title')} action={add}>
-                {t('webmail.noServer.text')}
-              </EmptyState>
-            )}
+            {servers.length === 0 && <EmptyList icon={IconServer2} topic="webmail.noServer" action={add} />}
           </Surface>
           {adding && <ServerDialog isFirst={servers.length === 0} onClose={() => setAdding(false)} />}
           <ReasonDialog

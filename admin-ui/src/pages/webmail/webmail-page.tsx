@@ -36,13 +36,8 @@ export function WebmailPage() {
   );
 }
 
-interface SetupNoticeProps {
-  readonly tab: string | null;
-  onTab(tab: 'servers' | 'policy'): void;
-}
-
 /** Shows the next setup step that is missing before mail can be delivered to webmail. */
-function SetupNotice({ tab, onTab }: SetupNoticeProps) {
+function SetupNotice({ tab, onTab }: { tab: string | null; onTab(tab: 'servers' | 'policy'): void }) {
   const { t } = useTranslation();
   const missing = useMissing();
   if (missing === null) return null;

@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { ReasonButton } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { PageHeader } from '../../../components/layout.tsx';
 import { certificateLink } from '../../../components/links.tsx';
@@ -37,9 +37,7 @@ export function AuthoritiesPage() {
           can('authorities.createIssuing') && (
             <ReasonButton
               button={<AddButton>{t('authorities.make.action')}</AddButton>}
-              title={t('authorities.make.title')}
-              explanation={t('authorities.make.text')}
-              action={t('authorities.make.action')}
+              {...dialogTexts(t, 'authorities.make')}
               onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
               success={t('authorities.make.done')}
               invalidates={[['authorities']]}

@@ -9,7 +9,7 @@ import type { SharedKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { actionProps, RowButton, SubtleButton } from '../../../components/buttons.tsx';
 import { saveFile } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -75,9 +75,7 @@ export function DomainKeysCard() {
       </Stack>
       <ReasonDialog
         opened={step !== null}
-        title={t(`domainKeys.${text}.title`, { domain: step?.domain })}
-        explanation={t(`domainKeys.${text}.text`)}
-        action={t(`domainKeys.${text}.action`)}
+        {...dialogTexts(t, `domainKeys.${text}`, { domain: step?.domain })}
         onClose={() => setStep(null)}
         onConfirm={confirm}
         invalidates={[['domain-keys']]}

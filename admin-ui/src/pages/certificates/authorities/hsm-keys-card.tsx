@@ -33,7 +33,7 @@ export function HsmKeysCard() {
 function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [draft, setRequested] = useState<HsmKeys['residence'] | null>(null);
+  const [draft, setDraft] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
   const shown = draft ?? residence;
   const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
@@ -45,7 +45,7 @@ function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
   const save = async (reason: string): Promise<void> => {
     await api.residentKeys.choose.mutate({ ...shown, reason });
     toast(t('residentKeys.done'));
-    setRequested(null);
+    setDraft(null);
   };
   return (
     <Stack gap="sm">
@@ -57,7 +57,7 @@ function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
           description={t(`residentKeys.${kind}Hint`)}
           checked={shown[kind]}
           disabled={!can('residentKeys.choose')}
-          onChange={({ currentTarget: { checked } }) => setRequested({ ...shown, [kind]: checked })}
+          onChange={({ currentTarget: { checked } }) => setDraft({ ...shown, [kind]: checked })}
         />
       ))}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
@@ -70,7 +70,7 @@ function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('residentKeys.save')}</Button>
-          <SecondaryButton onClick={() => setRequested(null)}>{t('cancel')}</SecondaryButton>
+          <SecondaryButton onClick={() => setDraft(null)}>{t('cancel')}</SecondaryButton>
         </Group>
       )}
       <ReasonDialog

@@ -9,7 +9,7 @@ import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { TextField } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
@@ -68,9 +68,7 @@ export function IssuersCard() {
       {edited && <IssuerDialog row={edited === 'new' ? null : edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
         opened={testAddress !== null}
-        title={t('issuers.try.title')}
-        explanation={t('issuers.try.text')}
-        action={t('issuers.try.action')}
+        {...dialogTexts(t, 'issuers.try')}
         blocked={testAddress?.trim() === ''}
         onClose={() => setTestAddress(null)}
         onConfirm={async (reason) => {
@@ -88,9 +86,7 @@ export function IssuersCard() {
       </ReasonDialog>
       <ReasonDialog
         opened={removed !== null}
-        title={t('issuers.remove.title')}
-        explanation={t('issuers.remove.text')}
-        action={t('issuers.remove.action')}
+        {...dialogTexts(t, 'issuers.remove')}
         onClose={() => setRemoved(null)}
         onConfirm={(reason) => api.issuers.remove.mutate({ domain: removed ?? '', reason })}
         invalidates={[['issuers']]}

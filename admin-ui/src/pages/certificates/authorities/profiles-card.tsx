@@ -104,12 +104,7 @@ function factsOf({ profile }: ProfileRow, t: ReturnType<typeof useTranslation>['
   ];
 }
 
-interface ProfileDialogProps {
-  readonly row: ProfileRow;
-  onClose(): void;
-}
-
-function ProfileDialog({ row, onClose }: ProfileDialogProps) {
+function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({
     domain: row.domain,

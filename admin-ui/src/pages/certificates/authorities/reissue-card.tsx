@@ -102,11 +102,6 @@ const REVOCATION_REASONS = [
   'unspecified',
 ] as const;
 
-interface ReissueDialogProps {
-  readonly authorities: readonly AuthorityRow[];
-  onClose(): void;
-}
-
 function scopeOf(value: string): Plan['scope'] {
   const [kind, name = ''] = value.split('/');
   if (kind === 'domain') return { kind, domain: name };
@@ -114,27 +109,27 @@ function scopeOf(value: string): Plan['scope'] {
 }
 
 /** Chooses who gets new certificates, at what rate, and what happens to the old ones. */
-function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
+function ReissueDialog({ authorities, onClose }: { authorities: readonly AuthorityRow[]; onClose(): void }) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();
   const form = useForm({
-    whom: 'all',
+    scope: 'all',
     keepKeys: false,
     revoke: 'at-end' as (typeof REVOKE_WHEN)[number],
     why: 'superseded' as (typeof REVOCATION_REASONS)[number],
     first: '' as number | string,
     perMinute: '' as number | string,
   });
-  const { whom, revoke, first, perMinute, ...options } = form.values;
+  const { scope, revoke, first, perMinute, ...options } = form.values;
   const domains = useQuery(domainsQuery);
   const count = useQuery({
-    queryKey: ['reissue', 'count', whom],
-    queryFn: () => api.issuance.countReissue.query({ scope: scopeOf(whom) }),
+    queryKey: ['reissue', 'count', scope],
+    queryFn: () => api.issuance.countReissue.query({ scope: scopeOf(scope) }),
   });
   const numberOf = (value: string | number): number | null => (value === '' ? null : Number(value));
   const begin = async (reason: string): Promise<void> => {
     const plan = {
-      scope: scopeOf(whom),
+      scope: scopeOf(scope),
       revoke,
       first: numberOf(first),
       perMinute: numberOf(perMinute),
@@ -157,7 +152,7 @@ function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
     >
       <Select
         label={t('reissue.whom')}
-        {...form.field('whom')}
+        {...form.field('scope')}
         data={[
           { value: 'all', label: t('reissue.everybody') },
           ...(domains.data ?? []).map(({ domain }) => ({ value: `domain/${domain}`, label: domain })),

@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
-import { ReasonDialog, type ReasonDialogProps } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '../../../components/form-dialog.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { BodyText } from '../../../components/text.tsx';
@@ -56,9 +56,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       </Group>
       <ReasonDialog
         opened={step === 'save'}
-        title={t('authorities.key.save.title')}
-        explanation={t('authorities.key.save.text')}
-        action={t('authorities.key.save.action')}
+        {...dialogTexts(t, 'authorities.key.save')}
         blocked={password.length < PASSWORD_CHARS_MIN}
         onClose={close}
         onConfirm={save}
@@ -73,9 +71,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       </ReasonDialog>
       <KeyFileDialog
         opened={step === 'remove'}
-        title={t('authorities.key.remove.title')}
-        explanation={t('authorities.key.remove.text')}
-        action={t('authorities.key.remove.action')}
+        {...dialogTexts(t, 'authorities.key.remove')}
         dangerous
         onClose={close}
         onConfirm={(request) => api.authorities.removeKey.mutate(request)}
@@ -84,9 +80,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       />
       <KeyFileDialog
         opened={step === 'lend'}
-        title={t('authorities.key.lend.title')}
-        explanation={t('authorities.key.lend.text')}
-        action={t('authorities.key.lend.action')}
+        {...dialogTexts(t, 'authorities.key.lend')}
         onClose={close}
         onConfirm={async (request) => {
           const { untilMs } = await api.authorities.lendKey.mutate(request);

@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { UndecidedAuthority } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, RelativeTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
@@ -50,9 +50,7 @@ export function UndecidedCard() {
       />
       <ReasonDialog
         opened={deciding !== null}
-        title={t(`undecided.${shown}.title`)}
-        explanation={t(`undecided.${shown}.text`, { name: shortName(deciding?.row.name ?? '') })}
-        action={t(`undecided.${shown}.action`)}
+        {...dialogTexts(t, `undecided.${shown}`, { name: shortName(deciding?.row.name ?? '') })}
         onClose={() => setDeciding(null)}
         onConfirm={decide}
         success={t(`undecided.${shown}.done`)}

@@ -32,13 +32,13 @@ export function BulkImportPage() {
   });
   const { file, passwords, password, reason } = form.values;
   const submit = form.onSubmit(() => {
-    if (file) job.begin({ file, passwords, password, reason: '', look: true });
+    if (file) job.begin({ file, passwords, password, reason: '', isPreview: true });
   });
   // Import what was previewed, even if the form has changed since.
   const confirm = form.onSubmit(() => {
-    if (job.request) job.begin({ ...job.request, reason: reason.trim(), look: false });
+    if (job.request) job.begin({ ...job.request, reason: reason.trim(), isPreview: false });
   });
-  const isPreview = job.request?.look === true;
+  const isPreview = job.request?.isPreview === true;
   return (
     <>
       <PageHeader
@@ -204,7 +204,7 @@ interface ImportRequest {
   readonly password: string;
   readonly reason: string;
   /** Preview only: report the file's content without importing it. */
-  readonly look: boolean;
+  readonly isPreview: boolean;
 }
 
 /** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
@@ -213,7 +213,7 @@ function useImportJob() {
   const [sent, setSent] = useState<number | null>(null);
   const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
   const begin = useMutation({
-    mutationFn: async ({ file, passwords, password, reason, look }: ImportRequest) => {
+    mutationFn: async ({ file, passwords, password, reason, isPreview }: ImportRequest) => {
       const job = crypto.randomUUID();
       setId(null);
       save.reset();
@@ -225,7 +225,7 @@ function useImportJob() {
         );
       }
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
-      const request = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
+      const request = { id: job, fileName: file.name, password, passwordsBase64, reason, look: isPreview };
       await withRetries(() => api.imports.start.mutate(request));
       setId(job);
     },

@@ -7,7 +7,7 @@ import { api } from '../../../api/client.ts';
 import type { CertificateRow, Conflict } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { PagedList } from '../../../components/lists.tsx';
 import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
@@ -40,11 +40,7 @@ export function ConflictsPage() {
         renderRow={(conflict: Conflict) => (
           <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
         )}
-        empty={
-          <EmptyState icon={<IconCircleCheck />} title={t('conflicts.none.title')}>
-            {t('conflicts.none.text')}
-          </EmptyState>
-        }
+        empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
       />
       {deciding && (
         <DecisionDialog

@@ -8,7 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { PagedList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -65,11 +65,7 @@ export function ExpiringPage() {
           { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
         ]}
         renderRow={(row: ExpiringRow) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />}
-        empty={
-          <EmptyState icon={<IconCalendarCheck />} title={t('ending.none.title')}>
-            {t('ending.none.text')}
-          </EmptyState>
-        }
+        empty={<EmptyList icon={IconCalendarCheck} topic="ending.none" />}
       />
     </>
   );

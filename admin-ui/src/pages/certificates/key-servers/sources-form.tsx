@@ -1,5 +1,5 @@
 /** The ordered list of key servers and the search limits, which are saved together with a reason. */
-import { Button, Group, Menu, TextInput } from '@mantine/core';
+import { Button, Group, Menu, PasswordInput, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,14 +7,20 @@ import { api } from '../../../api/client.ts';
 import type { KeySearchState, KeySource } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { NumberField } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card, EmptyState, Surface } from '../../../components/layout.tsx';
+import {
+  changedUser,
+  NumberField,
+  RadioGroupField,
+  StartTlsField,
+  TextField,
+  TrustedCaField,
+} from '../../../components/fields.tsx';
+import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Card, EmptyList, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
-import { splitList, useForm } from '../../../components/use-form.ts';
-import { SourceDialog } from './source-dialog.tsx';
+import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
 /** The query key of the key search state. */
 export const KEY_SEARCH = ['keySearch'];
@@ -86,16 +92,10 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               onRemove={canEdit ? () => setSources(sources.filter((_, i) => i !== at)) : null}
             />
           )}
+          empty={
+            <EmptyList icon={IconWorldSearch} topic="keyServers.none" action={canEdit ? add : undefined} />
+          }
         />
-        {sources.length === 0 && (
-          <EmptyState
-            icon={<IconWorldSearch />}
-            title={t('keyServers.none.title')}
-            action={canEdit ? add : undefined}
-          >
-            {t('keyServers.none.text')}
-          </EmptyState>
-        )}
       </Surface>
       {sources.some(({ kind }) => kind === 'dane') && !state.hasResolver && (
         <Notice tone="warn">{t('keyServers.noResolver')}</Notice>
@@ -215,4 +215,110 @@ function newSource(kind: KeySource['kind'], name: string): KeySource {
         user: null,
       };
   }
+}
+
+interface SourceDialogProps {
+  readonly source: KeySource;
+  /** The names of the other sources. */
+  readonly taken: readonly string[];
+  onClose(): void;
+  onDone(source: KeySource): void;
+}
+
+type SourceValues = KeySource & { addressList: string };
+
+/** The connection settings of a key server. */
+function SourceDialog({ source, taken, onClose, onDone }: SourceDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
+  const { addressList, ...draft } = form.values;
+  const isTaken = taken.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
+  const isServerMissing = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
+  const name = draft.name.trim();
+  const apply = (): void => {
+    if (name !== '') onDone({ ...draft, name, addresses: splitList(addressList) });
+  };
+  return (
+    <FormDialog
+      title={t(`keyServers.kind.${source.kind}.name`)}
+      action={t('keyServers.take')}
+      blocked={isTaken || isServerMissing}
+      staysOpen
+      onClose={onClose}
+      onSubmit={apply}
+    >
+      <TextInput
+        data-autofocus
+        label={t('keyServers.name')}
+        {...form.field('name')}
+        maxLength={60}
+        required
+        error={isTaken ? t('keyServers.nameTaken') : undefined}
+      />
+      {'server' in draft && (
+        <TextInput
+          label={t('keyServers.server')}
+          description={t(`keyServers.kind.${draft.kind}.server`)}
+          {...form.parsed('server', (text) => text.trim())}
+          required
+        />
+      )}
+      {draft.kind === 'ldap' && <DirectoryFields directory={draft} form={form} />}
+      <TextInput
+        label={t('keyServers.addresses')}
+        description={t('keyServers.addressesHelp')}
+        placeholder="partner.example, .example.org"
+        {...form.field('addressList')}
+      />
+      <RadioGroupField
+        label={t('keyServers.trust')}
+        value={String(draft.vouches)}
+        onChange={(value) => form.setValues({ vouches: value === 'true' })}
+        choices={{ false: t('keyServers.checkedLong'), true: t('keyServers.believedLong') }}
+      />
+      {'authority' in draft && <TrustedCaField {...form.field('authority')} />}
+    </FormDialog>
+  );
+}
+
+type Directory = Extract<KeySource, { kind: 'ldap' }>;
+
+function DirectoryFields({ directory, form }: { directory: Directory; form: Form<SourceValues> }) {
+  const { server, user } = directory;
+  const { t } = useTranslation();
+  return (
+    <>
+      {server.startsWith('ldap:') && <StartTlsField {...form.field('startTls')} />}
+      <TextInput
+        label={t('keyServers.base')}
+        description={t('keyServers.baseHelp')}
+        placeholder="ou=people,dc=partner,dc=example"
+        {...form.field('base')}
+      />
+      <TextInput
+        label={t('keyServers.filter')}
+        description={t('keyServers.filterHelp')}
+        placeholder="(mail=%a)"
+        {...form.field('filter')}
+      />
+      <TextField
+        label={t('keyServers.user')}
+        description={t('keyServers.userHelp')}
+        autoComplete="off"
+        value={user?.dn ?? ''}
+        onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
+      />
+      {user && (
+        <PasswordInput
+          label={t('keyServers.password')}
+          description={t('keyServers.passwordHelp')}
+          autoComplete="new-password"
+          value={user.password}
+          onChange={(event) =>
+            form.setValues({ user: changedUser(user, { password: event.currentTarget.value }) })
+          }
+        />
+      )}
+    </>
+  );
 }

@@ -66,15 +66,13 @@ const isPrivate = (format: Format): format is PrivateFormat =>
 const isPublic = (format: Format): format is PublicFormat =>
   !isPrivate(format) && format !== 'openpgp-revocation';
 
-function ExportMenu({
-  certificate,
-  onPrivate,
-  onRevocation,
-}: {
-  certificate: CertificateDetail;
+interface ExportMenuProps {
+  readonly certificate: CertificateDetail;
   onPrivate(): void;
   onRevocation(): void;
-}) {
+}
+
+function ExportMenu({ certificate, onPrivate, onRevocation }: ExportMenuProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { id } = certificate;

@@ -13,7 +13,7 @@ import type { RecoverableKey } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { formatDate } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, StatusBadge, type Tone } from '../../../components/text.tsx';
@@ -84,11 +84,7 @@ function RecoverableKeys({ address }: { address: string }) {
                   onChoose={(on) => setChanged(new Map(changed).set(key.keyId, on))}
                 />
               ))}
-              {keys.length === 0 && (
-                <EmptyState icon={<IconKeyOff />} title={t('recovery.none.title')}>
-                  {t('recovery.none.text')}
-                </EmptyState>
-              )}
+              {keys.length === 0 && <EmptyList icon={IconKeyOff} topic="recovery.none" />}
             </Surface>
             {keys.length > 0 && can('certificates.recover') && (
               <Group>

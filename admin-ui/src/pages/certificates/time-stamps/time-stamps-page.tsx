@@ -11,9 +11,9 @@ import { useCan } from '../../../auth/use-session.ts';
 import { AddButton, actionProps, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { SelectField } from '../../../components/fields.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -53,13 +53,11 @@ export function TimeStampsPage() {
                 />
               )}
               empty={
-                <EmptyState
-                  icon={<IconClockCheck />}
-                  title={t('timeStamps.none.title')}
+                <EmptyList
+                  icon={IconClockCheck}
+                  topic="timeStamps.none"
                   action={can('timeStamps.set') ? add : undefined}
-                >
-                  {t('timeStamps.none.text')}
-                </EmptyState>
+                />
               }
             />
             {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
@@ -72,9 +70,7 @@ export function TimeStampsPage() {
       )}
       <ReasonDialog
         opened={removing !== null}
-        title={t('timeStamps.remove.title')}
-        explanation={t('timeStamps.remove.text', { server: removing ?? '' })}
-        action={t('timeStamps.remove.action')}
+        {...dialogTexts(t, 'timeStamps.remove', { server: removing ?? '' })}
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.timeStamps.remove.mutate({ url: removing ?? '', reason })}

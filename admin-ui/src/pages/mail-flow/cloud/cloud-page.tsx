@@ -10,7 +10,7 @@ import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, ItemTitle, StatusBadge } from '../../../components/text.tsx';
@@ -40,11 +40,7 @@ export function CloudPage() {
             rows={servers}
             columns={[{ label: t('list.name'), value: (row) => row.name }]}
             renderRow={(server) => <CloudItem key={server.name} server={server} />}
-            empty={
-              <EmptyState icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
-                {t('cloud.none.text')}
-              </EmptyState>
-            }
+            empty={<EmptyList icon={IconCloud} topic="cloud.none" action={add} />}
           />
         )}
       </QueryResult>

@@ -18,9 +18,8 @@ import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
+import { BounceStep, MailInStep, MailOutStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
 import { CertificateStep, ExchangeStep, GoogleStep } from './provider-steps.tsx';
-import { ReturnStep, StartStep } from './switch-over-steps.tsx';
-import { BounceStep, MailInStep, MailOutStep } from './test-steps.tsx';
 
 const route = getRouteApi('/mail-flow/cloud/$name');
 

@@ -9,7 +9,7 @@ import { SecondaryButton } from '../../../components/buttons.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { ListCard } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
@@ -50,32 +50,30 @@ function RejectionsCard() {
   return (
     <QueryResult query={query}>
       {(rows) => (
-        <Surface title={t('connectionRules.refused')} flush>
-          {rows.length === 0 && <BodyText p="md">{t('connectionRules.nothingRefused')}</BodyText>}
-          <RowList
-            name={t('connectionRules.refused')}
-            rows={rows}
-            cut={t('connectionRules.onlyLast')}
-            columns={[
-              { label: t('list.time'), value: (row) => row.atMs, isTime: true },
-              { label: t('list.address'), value: (row) => row.peer },
-              { label: t('list.sender'), value: (row) => row.sender },
-              { label: t('list.recipient'), value: (row) => row.recipient },
-              { label: t('list.answer'), value: (row) => row.reply },
-              { label: t('list.rule'), value: (row) => row.rule, filter: true },
-            ]}
-            renderRow={(row) => (
-              <div key={Object.values(row).join(' ')} className="sg-row">
-                <LongText>{row.reply}</LongText>
-                <Hint long>
-                  <RelativeTime atMs={row.atMs} /> ·{' '}
-                  {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
-                  {row.rule !== null && ` · ${t('connectionRules.byRule', { rule: row.rule })}`}
-                </Hint>
-              </div>
-            )}
-          />
-        </Surface>
+        <ListCard
+          title={t('connectionRules.refused')}
+          empty={<BodyText p="md">{t('connectionRules.nothingRefused')}</BodyText>}
+          rows={rows}
+          cut={t('connectionRules.onlyLast')}
+          columns={[
+            { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+            { label: t('list.address'), value: (row) => row.peer },
+            { label: t('list.sender'), value: (row) => row.sender },
+            { label: t('list.recipient'), value: (row) => row.recipient },
+            { label: t('list.answer'), value: (row) => row.reply },
+            { label: t('list.rule'), value: (row) => row.rule, filter: true },
+          ]}
+          renderRow={(row) => (
+            <div key={Object.values(row).join(' ')} className="sg-row">
+              <LongText>{row.reply}</LongText>
+              <Hint long>
+                <RelativeTime atMs={row.atMs} /> ·{' '}
+                {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
+                {row.rule !== null && ` · ${t('connectionRules.byRule', { rule: row.rule })}`}
+              </Hint>
+            </div>
+          )}
+        />
       )}
     </QueryResult>
   );

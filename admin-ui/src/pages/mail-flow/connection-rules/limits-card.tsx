@@ -61,12 +61,7 @@ export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
   );
 }
 
-interface DialogProps {
-  readonly limit: Limit;
-  onClose(): void;
-}
-
-function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
+function LimitDialog({ limit: { name, value }, onClose }: { limit: Limit; onClose(): void }) {
   const { t } = useTranslation();
   const unit = UNITS[name] ?? 1;
   const [draft, setDraft] = useState(value);
@@ -104,7 +99,7 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
             key={check}
             label={t(`connectionRules.check.${check}`)}
             value={checks[check] ?? 'off'}
-            onChange={(choice) => setDraft({ ...checks, [check]: choice as (typeof DNS_ACTIONS)[number] })}
+            onChange={(choice) => setDraft({ ...checks, [check]: choice })}
             data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`connectionRules.then.${then}`) }))}
           />
         ))}

@@ -9,17 +9,13 @@ import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '../../../
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { EmptyState, Surface } from '../../../components/layout.tsx';
+import { EmptyList, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-interface CardProps {
-  readonly state: ConnectionRulesState;
-}
-
-export function RulesCard({ state }: CardProps) {
+export function RulesCard({ state }: { state: ConnectionRulesState }) {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState(false);
@@ -28,11 +24,7 @@ export function RulesCard({ state }: CardProps) {
   ) : undefined;
   return (
     <Surface title={t('connectionRules.rules')} aside={edit} flush>
-      {state.rules.length === 0 && (
-        <EmptyState icon={<IconPlugConnected />} title={t('connectionRules.none.title')}>
-          {t('connectionRules.none.text')}
-        </EmptyState>
-      )}
+      {state.rules.length === 0 && <EmptyList icon={IconPlugConnected} topic="connectionRules.none" />}
       {state.rules.map((rule, index) => (
         <div key={rule.name} className="sg-row">
           <Group gap="xs" wrap="nowrap" align="baseline">
@@ -50,11 +42,6 @@ export function RulesCard({ state }: CardProps) {
   );
 }
 
-interface DialogProps {
-  readonly state: ConnectionRulesState;
-  onClose(): void;
-}
-
 const EXAMPLE = `- name: Scanner in the hall
   peers: 192.0.2.17
   senders: { allowed: scanner@example.org }
@@ -64,7 +51,7 @@ const EXAMPLE = `- name: Scanner in the hall
 `;
 
 /** Edits the connection rules as text. Before saving, a dry run shows which recent messages they would have rejected. */
-function RulesDialog({ state, onClose }: DialogProps) {
+function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(): void }) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });

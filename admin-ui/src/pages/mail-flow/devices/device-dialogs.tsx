@@ -16,7 +16,7 @@ import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { splitList, useForm } from '../../../components/use-form.ts';
@@ -94,9 +94,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
   }
   return (
     <ReasonDialog
-      title={t(`devices.act.${action}.title`, { name })}
-      explanation={t(`devices.act.${action}.text`, { name })}
-      action={t(`devices.act.${action}.action`)}
+      {...dialogTexts(t, `devices.act.${action}`, { name })}
       dangerous={['distrust', 'disable', 'remove'].includes(action)}
       needed={['distrust', 'disable', 'enable', 'remove'].includes(action)}
       blocked={action === 'trust' && certificate.trim() === '' && host.trim() === ''}
@@ -180,6 +178,10 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
     const change = { name: name.trim().toLowerCase(), settings, reason };
     await (device ? api.devices.change.mutate(change) : api.devices.add.mutate(change));
   };
+  const texts = (field: string) => ({
+    label: t(`devices.field.${field}`),
+    description: t(`devices.help.${field}`),
+  });
   return (
     <ReasonDialog
       title={t(device ? 'devices.editTitle' : 'devices.add')}
@@ -193,37 +195,21 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
     >
       <TextInput
         data-autofocus
-        label={t('devices.field.name')}
-        description={t('devices.help.name')}
+        {...texts('name')}
         placeholder="scanner-3"
         {...form.field('name')}
         readOnly={device !== null}
         required
       />
       <TextInput
-        label={t('devices.field.senders')}
-        description={t('devices.help.senders')}
+        {...texts('senders')}
         placeholder="scanner@example.org"
         {...form.field('senders')}
         required
       />
-      <TextInput
-        label={t('devices.field.peers')}
-        description={t('devices.help.peers')}
-        placeholder="10.1.0.0/16"
-        {...form.field('peers')}
-      />
-      <Checkbox
-        label={t('devices.field.byAddress')}
-        description={t('devices.help.byAddress')}
-        {...form.checkbox('byAddress')}
-      />
-      <NumberInput
-        label={t('devices.field.perHour')}
-        description={t('devices.help.perHour')}
-        min={1}
-        {...form.field('perHour')}
-      />
+      <TextInput {...texts('peers')} placeholder="10.1.0.0/16" {...form.field('peers')} />
+      <Checkbox {...texts('byAddress')} {...form.checkbox('byAddress')} />
+      <NumberInput {...texts('perHour')} min={1} {...form.field('perHour')} />
       <TextInput type="date" label={t('devices.field.until')} {...form.field('until')} />
       <TextInput label={t('devices.field.note')} {...form.field('note')} maxLength={500} />
     </ReasonDialog>

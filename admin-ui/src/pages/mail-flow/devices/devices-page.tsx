@@ -10,7 +10,7 @@ import type { DeviceRow, DevicesState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../../components/buttons.tsx';
 import { formatDate, formatDateTime, RelativeTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -61,11 +61,7 @@ export function DevicesPage() {
                   onAction={(chosen) => setPending({ action: chosen, device })}
                 />
               )}
-              empty={
-                <EmptyState icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
-                  {t('devices.none.text')}
-                </EmptyState>
-              }
+              empty={<EmptyList icon={IconPrinter} topic="devices.none" action={add} />}
             />
             {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
             {refused.length > 0 && <RejectedAttempts refused={refused} />}

@@ -1,6 +1,6 @@
 /** The mail domains' DKIM keys, and the authentication checks for incoming mail. */
 
-import { Button, Group, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { IconSignature } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -9,16 +9,16 @@ import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { actionProps, CopyTextButton, RowButton, SubtleButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ReasonButton, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { MailChecksCard } from './mail-checks-card.tsx';
 
 export function DkimPage() {
   const { t } = useTranslation();
@@ -42,9 +42,7 @@ export function DkimPage() {
           <>
             {state.domains.length === 0 && (
               <Surface flush>
-                <EmptyState icon={<IconSignature />} title={t('dkim.none.title')}>
-                  {t('dkim.none.text')}
-                </EmptyState>
+                <EmptyList icon={IconSignature} topic="dkim.none" />
               </Surface>
             )}
             <RowList
@@ -80,13 +78,13 @@ export function DkimPage() {
   );
 }
 
-interface CardProps {
+interface DomainCardProps {
   readonly row: DkimState['domains'][number];
   onStep(step: DkimStep): void;
 }
 
 /** The DKIM keys of one mail domain: which of them sign, and their DNS records. */
-function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
+function DkimDomainCard({ row: { domain, keys }, onStep }: DomainCardProps) {
   const { t } = useTranslation();
   const can = useCan();
   const isSigning = keys.some(({ status }) => status === 'signing');
@@ -192,5 +190,69 @@ function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
       </Group>
       <ErrorNotice error={dnsCheck.error} />
     </div>
+  );
+}
+
+/** Chooses which incoming mail is authenticated on behalf of the internal mail server, and which mail domain seals the results. */
+function MailChecksCard({ state }: { state: DkimState }) {
+  const { t } = useTranslation();
+  const canEdit = useCan()('dkim.chooseChecks');
+  const form = useForm(state.checks);
+  const chosen = form.values;
+  const { listeners, seals, sealer } = chosen;
+  const checked = listeners === 'all' ? state.listeners : listeners;
+  const choose = (names: string[]): void =>
+    form.setValues({ listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
+  const signing = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
+  return (
+    <Card title={t('dkim.checks.title')} gap="md">
+      <BodyText>{t('dkim.checks.text', { name: state.resultsName })}</BodyText>
+      <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
+        <Stack gap="xs" mt="xs">
+          {state.listeners.map((name) => (
+            <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
+          ))}
+        </Stack>
+      </Checkbox.Group>
+      <Checkbox
+        label={t('dkim.checks.seals')}
+        description={t('dkim.checks.sealsHelp')}
+        {...form.checkbox('seals')}
+        disabled={!canEdit}
+      />
+      {seals && (
+        <NativeSelect
+          label={t('dkim.checks.sealer')}
+          {...form.parsed('sealer', (domain) => domain || null)}
+          disabled={!canEdit}
+          data={[
+            { value: '', label: t('dkim.checks.recipient') },
+            ...new Set([...signing.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
+          ]}
+        />
+      )}
+      {canEdit && (
+        <Group>
+          <ReasonButton
+            button={
+              <Button disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}>
+                {t('dkim.checks.save')}
+              </Button>
+            }
+            title={t('dkim.checks.title')}
+            explanation={t('dkim.checks.why')}
+            action={t('dkim.checks.save')}
+            onConfirm={(reason) =>
+              api.dkim.chooseChecks.mutate({
+                ...chosen,
+                listeners: listeners === 'all' ? 'all' : [...listeners],
+                reason,
+              })
+            }
+            invalidates={[['dkim']]}
+          />
+        </Group>
+      )}
+    </Card>
   );
 }

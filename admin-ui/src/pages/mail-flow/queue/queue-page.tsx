@@ -11,7 +11,7 @@ import type { QueuedList, QueuedRow, RouteExplained } from '../../../api/types.t
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { BounceTextField, SearchField, SortSelect } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
 import { Card, EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
@@ -198,9 +198,7 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
       ))}
       <ReasonDialog
         opened={action !== null}
-        title={t(`queue.act.${shown}.title`, { domain })}
-        explanation={t(`queue.act.${shown}.text`)}
-        action={t(`queue.act.${shown}.action`)}
+        {...dialogTexts(t, `queue.act.${shown}`, { domain })}
         dangerous={shown === 'remove' || shown === 'giveBack'}
         onClose={() => setAction(null)}
         onConfirm={perform}

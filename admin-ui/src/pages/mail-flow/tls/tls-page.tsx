@@ -9,7 +9,7 @@ import type { HostTls, TlsCheck, TlsResults } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { formatNumber } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { Card, EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -44,9 +44,7 @@ export function TlsPage() {
         {({ succeeded, failed, domains, isCut, reports }) => (
           <Surface title={t('tlsOut.lastDays', { count: DAYS })} flush>
             {domains.length === 0 ? (
-              <EmptyState icon={<IconLock />} title={t('tlsOut.none.title')}>
-                {t('tlsOut.none.text')}
-              </EmptyState>
+              <EmptyList icon={IconLock} topic="tlsOut.none" />
             ) : (
               <>
                 <BodyText px="md" pb="xs">

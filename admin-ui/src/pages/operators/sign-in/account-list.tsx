@@ -16,6 +16,7 @@ import { useForm } from '../../../components/use-form.ts';
 
 type Account = SignInState['accounts'][number];
 type ActionName = 'removeFactor' | 'bind';
+type AccountChange = { action: ActionName; account: Account };
 
 const hasFactor = (one: Account): boolean => one.appSinceMs !== null || one.passkeys.length > 0;
 const signInMethod = (one: Account) =>
@@ -24,7 +25,7 @@ const signInMethod = (one: Account) =>
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [open, setOpen] = useState<{ action: ActionName; account: Account } | null>(null);
+  const [open, setOpen] = useState<AccountChange | null>(null);
   const detailsOf = (one: Account): string =>
     [
       one.subject ?? [],
@@ -75,15 +76,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
   );
 }
 
-function AccountDialog({
-  action,
-  account,
-  onClose,
-}: {
-  action: ActionName;
-  account: Account;
-  onClose(): void;
-}) {
+function AccountDialog({ action, account, onClose }: AccountChange & { onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ subject: account.subject ?? '', factor: 'all' });
   const { subject, factor } = form.values;

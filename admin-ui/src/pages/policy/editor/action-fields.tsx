@@ -13,8 +13,7 @@ import {
   withOptional,
 } from './shared-fields.tsx';
 
-type SignMethod = 'smime' | 'openpgp';
-type Method = SignMethod | 'pdf' | 'webmail';
+type Method = 'smime' | 'openpgp' | 'pdf' | 'webmail';
 const METHOD_ORDERS: readonly (readonly Method[])[] = [
   ['smime', 'openpgp'],
   ['openpgp', 'smime'],
@@ -105,7 +104,7 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
       <SelectField
         aria-label={t('action.field.method')}
         value={action.method ?? ''}
-        onChange={(choice) => onChange(withOptional(action, 'method', choice as SignMethod))}
+        onChange={(choice) => onChange(withOptional(action, 'method', choice))}
         data={[
           { value: '', label: t('action.asEncrypted') },
           { value: 'smime', label: t('technology.smime') },

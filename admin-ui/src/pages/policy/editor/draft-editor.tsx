@@ -14,15 +14,17 @@ import { useAction } from '../../../components/use-action.ts';
 import { usePolicyScope } from './policy-scope.ts';
 import { RuleSetCards } from './rule-set-cards.tsx';
 
-interface DraftEditorProps {
-  readonly book: RuleSet;
-  readonly version: number;
+export function DraftEditor({
+  ruleSet,
+  version,
+  onClose,
+}: {
+  ruleSet: RuleSet;
+  version: number;
   onClose(): void;
-}
-
-export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
+}) {
   const { t } = useTranslation();
-  const draft = useDraft(book, version, () => {
+  const draft = useDraft(ruleSet, version, () => {
     toast(t('rules.saved'));
     onClose();
   });
@@ -55,7 +57,7 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
         <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })} />
       )}
       {draft.view === 'cards' ? (
-        <RuleSetCards book={draft.book} problems={draft.problems} onChange={draft.setBook} />
+        <RuleSetCards ruleSet={draft.ruleSet} problems={draft.problems} onChange={draft.setRuleSet} />
       ) : (
         <SourceEditor source={draft.source} problems={draft.problems} onChange={draft.setSource} />
       )}
@@ -69,7 +71,7 @@ type View = 'cards' | 'source';
 function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   const scope = usePolicyScope();
   const [view, setView] = useState<View>('cards');
-  const [book, setBook] = useState(start);
+  const [ruleSet, setRuleSet] = useState(start);
   const [source, setSource] = useState('');
   const [problems, setProblems] = useState<readonly SourceProblem[]>([]);
 
@@ -77,12 +79,12 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   const readSource = async (): Promise<RuleSet | null> => {
     const response = await api.policy.checkSource.mutate({ source });
     setProblems([...response.problems, ...response.doubts]);
-    if (response.book !== null) setBook(response.book);
+    if (response.book !== null) setRuleSet(response.book);
     return response.book;
   };
   /** Generates the source from the rule set and shows its problems. */
   const writeSource = async (): Promise<boolean> => {
-    const response = await api.policy.sourceOf.mutate({ book: { ...book } });
+    const response = await api.policy.sourceOf.mutate({ book: { ...ruleSet } });
     setSource(response.source);
     setProblems([...response.problems, ...response.doubts]);
     return response.problems.length === 0;
@@ -95,7 +97,7 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   });
   const save = useMutation({
     mutationFn: async () => {
-      const toSave = view === 'source' ? await readSource() : (await writeSource()) ? book : null;
+      const toSave = view === 'source' ? await readSource() : (await writeSource()) ? ruleSet : null;
       if (toSave === null) return false;
       await api.policy.saveDraft.mutate({ ...scope, book: toSave, version });
       return true;
@@ -109,13 +111,13 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   return {
     view,
     show,
-    book,
-    setBook,
+    ruleSet,
+    setRuleSet,
     source,
     setSource,
     problems,
     save,
-    changed: view === 'source' || book !== start,
+    changed: view === 'source' || ruleSet !== start,
   };
 }
 

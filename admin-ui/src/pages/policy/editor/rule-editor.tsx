@@ -115,7 +115,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
               <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}
-                onChange={(choice) => withActions(pass.actions.with(index, ACTIONS[choice as Action['do']]))}
+                onChange={(choice) => withActions(pass.actions.with(index, ACTIONS[choice]))}
                 data={ACTION_NAMES.map((name) => ({ value: name, label: t(`action.${name}`) }))}
               />
               <ActionFields

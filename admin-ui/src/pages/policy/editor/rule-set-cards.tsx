@@ -21,13 +21,13 @@ import {
 } from './rule-set-options.tsx';
 
 interface RuleSetCardsProps {
-  readonly book: RuleSet;
+  readonly ruleSet: RuleSet;
   readonly problems: readonly SourceProblem[];
-  onChange(change: (book: RuleSet) => RuleSet): void;
+  onChange(change: (ruleSet: RuleSet) => RuleSet): void;
 }
 
-function uniqueName(book: RuleSet, baseName: string): string {
-  const names = new Set(book.rules.map((rule) => rule.name));
+function uniqueName(ruleSet: RuleSet, baseName: string): string {
+  const names = new Set(ruleSet.rules.map((rule) => rule.name));
   let name = baseName;
   for (let n = 2; names.has(name); n++) name = `${baseName} ${n}`;
   return name;
@@ -57,8 +57,8 @@ const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]):
   });
 
 /** Omits the key if there are no names, so that older gateways can still read the rule set. */
-function withNames(book: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
-  const { [part]: _, ...others } = book;
+function withNames(ruleSet: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
+  const { [part]: _, ...others } = ruleSet;
   return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
 }
 
@@ -69,14 +69,14 @@ const newRule = (name: string): Rule => ({
 });
 
 /** Applies a toolbar action to the rule at `index`. */
-function applyTool(book: RuleSet, tool: RuleTool, index: number): Rule[] {
-  const { rules } = book;
+function applyTool(ruleSet: RuleSet, tool: RuleTool, index: number): Rule[] {
+  const { rules } = ruleSet;
   const rule = rules[index]!;
   const without = rules.toSpliced(index, 1);
   if (tool === 'up') return without.toSpliced(index - 1, 0, rule);
   if (tool === 'down') return without.toSpliced(index + 1, 0, rule);
   if (tool === 'remove') return without;
-  return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: uniqueName(book, rule.name) });
+  return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: uniqueName(ruleSet, rule.name) });
 }
 
 /** Moves the focus with a rule, so that pressing the key again moves it further. At the end of the list, focuses *Edit*. */
@@ -85,11 +85,11 @@ function focusTool(card: Element | undefined, tool: RuleTool): void {
   (button(tool) ?? button('edit'))?.focus();
 }
 
-export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
+export function RuleSetCards({ ruleSet, problems, onChange }: RuleSetCardsProps) {
   const { t } = useTranslation();
   const [open, setOpen] = useState<number | null>(null);
   const list = useRef<HTMLOListElement>(null);
-  const { rules } = book;
+  const { rules } = ruleSet;
   const ruleProblems = useMemo(() => problemsByRule(problems), [problems]);
   // A stable callback, so that typing in one rule does not re-render a thousand others.
   const use = useCallback(
@@ -111,7 +111,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
     <AddButton
       variant="default"
       onClick={() => {
-        const rule = newRule(uniqueName(book, t('rules.newName')));
+        const rule = newRule(uniqueName(ruleSet, t('rules.newName')));
         onChange((current) => ({ ...current, rules: current.rules.toSpliced(index, 0, rule) }));
         setOpen(index);
       }}
@@ -124,7 +124,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
       <li key={index} className="sg-surface sg-rule-open">
         <RuleEditor
           rule={rule}
-          commands={Object.keys(book.commands)}
+          commands={Object.keys(ruleSet.commands)}
           problems={ruleProblems.get(index) ?? NO_PROBLEMS}
           onChange={(changed) =>
             onChange((current) => ({ ...current, rules: current.rules.with(index, changed) }))
@@ -144,7 +144,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
     );
   return (
     <Stack gap="md">
-      <RuleSetNamesProvider value={book}>
+      <RuleSetNamesProvider value={ruleSet}>
         <ol className="sg-rules" ref={list}>
           {rules.map(card)}
         </ol>
@@ -154,36 +154,39 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         {addAt(0, t('rules.addFirst'))}
       </Group>
       <MeetingRuleSuggestion
-        book={book}
+        ruleSet={ruleSet}
         onAdd={(rule) => {
-          const named = { ...rule, name: uniqueName(book, rule.name) };
+          const named = { ...rule, name: uniqueName(ruleSet, rule.name) };
           onChange((current) => ({ ...current, rules: [named, ...current.rules] }));
           setOpen(null); // The indexes of the other rules have shifted.
         }}
       />
-      <CommandsEditor value={book.commands} onChange={set('commands')} />
+      <CommandsEditor value={ruleSet.commands} onChange={set('commands')} />
       <RuleSetSwitch
         texts="commandsMayUnprotect"
-        value={book.commandsMayUnprotect ?? false}
+        value={ruleSet.commandsMayUnprotect ?? false}
         onChange={set('commandsMayUnprotect')}
       />
       <NamesEditor
         texts="lists"
-        named={book.lists ?? {}}
+        named={ruleSet.lists ?? {}}
         problems={problemsOf('lists', problems)}
         onChange={(lists) => onChange((current) => withNames(current, 'lists', lists))}
       />
       <NamesEditor
         texts="namedDays"
-        named={book.days ?? {}}
+        named={ruleSet.days ?? {}}
         problems={problemsOf('days', problems)}
         onChange={(days) => onChange((current) => withNames(current, 'days', days))}
       />
-      <RuleSetSwitch texts="autocrypt" value={book.autocrypt ?? true} onChange={set('autocrypt')} />
-      <RuleSetSwitch texts="detachKeys" value={book.detachKeys ?? false} onChange={set('detachKeys')} />
-      <MeetingRequestsOption value={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
-      <WinmailOption value={book.unpackWinmail} onChange={set('unpackWinmail')} />
-      <WeakCiphersEditor value={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
+      <RuleSetSwitch texts="autocrypt" value={ruleSet.autocrypt ?? true} onChange={set('autocrypt')} />
+      <RuleSetSwitch texts="detachKeys" value={ruleSet.detachKeys ?? false} onChange={set('detachKeys')} />
+      <MeetingRequestsOption
+        value={ruleSet.meetingRequests ?? 'encrypted'}
+        onChange={set('meetingRequests')}
+      />
+      <WinmailOption value={ruleSet.unpackWinmail} onChange={set('unpackWinmail')} />
+      <WeakCiphersEditor value={ruleSet.weakCiphers ?? []} onChange={set('weakCiphers')} />
     </Stack>
   );
 }
@@ -230,9 +233,9 @@ function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
 }
 
 /** Suggests a rule that leaves meeting requests unchanged, as long as no rule tests for them. */
-function MeetingRuleSuggestion({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
+function MeetingRuleSuggestion({ ruleSet, onAdd }: { ruleSet: RuleSet; onAdd(rule: Rule): void }) {
   const { t } = useTranslation();
-  if (!protectsRequests(book)) return null;
+  if (!protectsRequests(ruleSet)) return null;
   return (
     <Notice tone="calm" title={t('rules.meetings.title')}>
       <Stack gap="xs" align="flex-start">

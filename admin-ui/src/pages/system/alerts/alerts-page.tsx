@@ -10,7 +10,7 @@ import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
@@ -46,11 +46,7 @@ export function AlertsPage() {
       onRemove={() => setRemoving(one.name)}
     />
   );
-  const empty = (
-    <EmptyState icon={<IconBell />} title={t('alarms.none.title')}>
-      {t('alarms.none.text')}
-    </EmptyState>
-  );
+  const empty = <EmptyList icon={IconBell} topic="alarms.none" />;
   return (
     <>
       <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />

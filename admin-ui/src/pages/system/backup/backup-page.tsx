@@ -11,7 +11,7 @@ import { ActionButton, CopyTextButton, RowButton } from '../../../components/but
 import { saveFile } from '../../../components/files.ts';
 import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { formatBytes, formatDateTime } from '../../../components/format.tsx';
-import { Card, EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { ListCard, RowList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -72,9 +72,7 @@ export function BackupPage() {
               </>
             ) : (
               <Surface flush>
-                <EmptyState icon={<IconArchive />} title={t('backup.none.title')} action={edit || undefined}>
-                  {t('backup.none.text')}
-                </EmptyState>
+                <EmptyList icon={IconArchive} topic="backup.none" action={edit || undefined} />
               </Surface>
             )}
             {can('backups.supportBundle') && <SupportCard />}

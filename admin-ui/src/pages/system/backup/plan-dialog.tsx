@@ -41,12 +41,7 @@ interface FieldsProps {
   readonly form: Form<ReturnType<typeof formOf>>;
 }
 
-interface DialogProps {
-  readonly plan: BackupPlan | null;
-  onClose(): void;
-}
-
-export function PlanDialog({ plan, onClose }: DialogProps) {
+export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm(formOf(plan));
   const { keys, kind, path, url, region, accessKeyId, secretKey, trust, everyHours, atHourUtc, keepDays } =

@@ -80,7 +80,10 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
           <SecondaryButton onClick={() => setAction('log')}>{t('machines.log.action')}</SecondaryButton>
         )}
       </Group>
-      <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAction : null} />
+      <Processes
+        state={state}
+        onRestart={state.isSupervised && can('system.restart') ? setAction : undefined}
+      />
       {action !== null && (
         <MachineDialog gateway={name} action={action} onClose={() => setAction(null)} onDone={onChanged} />
       )}
@@ -136,13 +139,7 @@ function Facts({ state }: { state: MachineState }) {
   );
 }
 
-function Processes({
-  state,
-  onRestart,
-}: {
-  state: MachineState;
-  onRestart: ((action: MachineAction) => void) | null;
-}) {
+function Processes({ state, onRestart }: { state: MachineState; onRestart?(action: MachineAction): void }) {
   const { t } = useTranslation();
   return (
     <>

@@ -27,13 +27,13 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
         )}
         {withoutAddress > 0 && <div>{t('directory.withoutAddress', { count: withoutAddress })}</div>}
       </Notice>
-      <SampleList title={t('directory.added')} lines={added.first} count={added.count} />
+      <SampleList title={t('directory.added')} {...added} />
       <SampleList
         title={t('directory.changed')}
-        lines={changed.first.map(({ name, what }) => `${name}: ${what}`)}
+        first={changed.first.map(({ name, what }) => `${name}: ${what}`)}
         count={changed.count}
       />
-      <SampleList title={t('directory.gone')} lines={gone.first} count={gone.count} />
+      <SampleList title={t('directory.gone')} {...gone} />
       {problems.count > 0 && (
         <Notice tone="warn" title={t('directory.notRead', { count: problems.count })}>
           {problems.first.map(({ line, message }) => (
@@ -57,12 +57,13 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
 
 interface SampleListProps {
   readonly title: string;
-  readonly lines: readonly string[];
+  /** The first few of `count` entries. */
+  readonly first: readonly string[];
   readonly count: number;
 }
 
 /** Collapsed initially, since most operators only need the counts. */
-export function SampleList({ title, lines, count }: SampleListProps) {
+export function SampleList({ title, first, count }: SampleListProps) {
   const { t } = useTranslation();
   if (count === 0) return null;
   return (
@@ -71,10 +72,10 @@ export function SampleList({ title, lines, count }: SampleListProps) {
         {title} ({count})
       </Text>
       <Text size="sm" component="div" className="sg-long">
-        {[...new Set(lines)].map((line) => (
+        {[...new Set(first)].map((line) => (
           <div key={line}>{line}</div>
         ))}
-        {count > lines.length && <div>{t('directory.more', { count: count - lines.length })}</div>}
+        {count > first.length && <div>{t('directory.more', { count: count - first.length })}</div>}
       </Text>
     </details>
   );

@@ -15,8 +15,8 @@ import { Published } from './sync-dialog.tsx';
 
 const PURPOSES = ['people', 'groups', 'certificates', 'outlook'] as const;
 type Purpose = (typeof PURPOSES)[number];
-type CertificatesRequest = Parameters<typeof api.directory.certificates.mutate>[0];
 type Preview = Awaited<ReturnType<typeof api.directory.certificates.mutate>>;
+type PendingWrite = { request: Parameters<typeof api.directory.certificates.mutate>[0]; preview: Preview };
 
 export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
@@ -63,15 +63,7 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function WriteDialog({
-  request,
-  preview,
-  onClose,
-}: {
-  request: CertificatesRequest;
-  preview: Preview;
-  onClose(): void;
-}) {
+function WriteDialog({ request, preview, onClose }: PendingWrite & { onClose(): void }) {
   const { t } = useTranslation();
   const [refused, setRefused] = useState<Preview['refused'] | null>(null);
   const write = async (reason: string): Promise<void> => {
@@ -88,11 +80,7 @@ function WriteDialog({
       onClose={onClose}
       onConfirm={write}
     >
-      {refused ? (
-        <SampleList title={t('once.refused')} lines={refused.first} count={refused.count} />
-      ) : (
-        <Published published={preview} />
-      )}
+      {refused ? <SampleList title={t('once.refused')} {...refused} /> : <Published published={preview} />}
     </ReasonDialog>
   );
 }

@@ -78,15 +78,15 @@ function Seats({ seats }: { seats: SeatsPreview }) {
   return (
     <>
       <Text fw={600}>{t('directories.seats', { count: size })}</Text>
-      <SampleList title={t('directories.given')} lines={given.first} count={given.count} />
-      <SampleList title={t('directories.retired')} lines={retired.first} count={retired.count} />
+      <SampleList title={t('directories.given')} {...given} />
+      <SampleList title={t('directories.retired')} {...retired} />
       <SampleList
         title={t('directories.renamed')}
-        lines={renamed.first.map(({ from, to }) => `${from} → ${to}`)}
+        first={renamed.first.map(({ from, to }) => `${from} → ${to}`)}
         count={renamed.count}
       />
-      <SampleList title={t('directories.operators')} lines={operators.first} count={operators.count} />
-      <SampleList title={t('directories.emptyGroups')} lines={emptyGroups} count={emptyGroups.length} />
+      <SampleList title={t('directories.operators')} {...operators} />
+      <SampleList title={t('directories.emptyGroups')} first={emptyGroups} count={emptyGroups.length} />
       {strangers > 0 && <BodyText>{t('directories.strangers', { count: strangers })}</BodyText>}
     </>
   );
@@ -98,11 +98,11 @@ function Certificates({ certificates }: { certificates: ClientCertificatesPrevie
   return (
     <>
       <Text fw={600}>{t('directories.certificates.size', { count: size })}</Text>
-      <SampleList title={t('directories.certificates.taken')} lines={taken.first} count={taken.count} />
-      <SampleList title={t('directories.certificates.gone')} lines={gone.first} count={gone.count} />
+      <SampleList title={t('directories.certificates.taken')} {...taken} />
+      <SampleList title={t('directories.certificates.gone')} {...gone} />
       <SampleList
         title={t('directories.certificates.passedOver')}
-        lines={passedOver.first.map(
+        first={passedOver.first.map(
           ({ address, why }) => `${address}: ${t(`directories.certificates.why.${why}`)}`,
         )}
         count={passedOver.count}
@@ -117,12 +117,7 @@ export function Published({ published }: { published: PublishedPreview }) {
     <>
       <Text fw={600}>{t('directories.published.count', { count: published.added.count })}</Text>
       {(['added', 'removed', 'absent', 'hidden'] as const).map((what) => (
-        <SampleList
-          key={what}
-          title={t(`directories.published.${what}`)}
-          lines={published[what].first}
-          count={published[what].count}
-        />
+        <SampleList key={what} title={t(`directories.published.${what}`)} {...published[what]} />
       ))}
     </>
   );

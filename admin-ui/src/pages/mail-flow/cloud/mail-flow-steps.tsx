@@ -1,5 +1,6 @@
-/** The setup steps that test mail flow, with a real message and with a bounce. */
-import { Code, Group, Text, TextInput } from '@mantine/core';
+/** The setup steps that test mail flow, with a real message and with a bounce, and then switch it over to the gateway. */
+
+import { Button, Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,13 +8,14 @@ import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { CLOUD_KEY, CloudStep, type StepProps } from './cloud-step.tsx';
+import { CLOUD_KEY, CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 
 type TestMail = 'out' | 'in';
 
@@ -185,5 +187,55 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
         </Notice>
       )}
     </form>
+  );
+}
+
+/** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
+export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: StepProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const title = t(returns ? 'cloud.return.off' : 'cloud.return.on');
+  return (
+    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={returns}>
+      {!returns && whyNoReturn && <Notice tone="calm">{t(`cloud.return.${whyNoReturn}`)}</Notice>}
+      {can('cloud.switchReturn') && (
+        <ReasonButton
+          button={
+            <Button variant={returns ? 'default' : 'filled'} disabled={!returns && whyNoReturn !== null}>
+              {title}
+            </Button>
+          }
+          title={title}
+          explanation={t(returns ? 'cloud.return.offText' : 'cloud.return.onText')}
+          dangerous={returns}
+          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !returns, reason })}
+          invalidates={[CLOUD_KEY]}
+        />
+      )}
+    </CloudStep>
+  );
+}
+
+/** The changes at the provider and in DNS that route all mail through the gateway. */
+export function StartStep({ number, server: { name, settings, returns }, guide }: StepProps) {
+  const { t } = useTranslation();
+  const isExchange = settings.kind === 'exchange-online';
+  return (
+    <CloudStep number={number} title={t('cloud.start.title')} text={t('cloud.start.text')} done={null}>
+      {!returns && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
+      {isExchange ? (
+        <>
+          <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />
+          <BodyText>{t('cloud.start.exchange')}</BodyText>
+        </>
+      ) : (
+        <BodyText>{t('cloud.start.google', { word: guide.testWord })}</BodyText>
+      )}
+      {settings.setup.mx === 'gateway' && (
+        <LongText>
+          {t('cloud.start.mx', { host: guide.gatewayHost, domains: settings.domains.join(', ') })}
+        </LongText>
+      )}
+    </CloudStep>
   );
 }
