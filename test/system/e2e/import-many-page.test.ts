@@ -30,15 +30,11 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await page.setViewportSize(PHONE);
   await stage.fitsWidth('import many');
   await page.setViewportSize(DESK);
+  await page.route('**/trpc/imports.report*', (route) => route.abort(), { times: 1 });
+  await page.getByRole('button', { name: 'Download report' }).click();
+  await page.getByRole('alert').getByText('Cannot reach the gateway').waitFor();
   const download = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Download report' }).click();
   assert.equal((await download).suggestedFilename(), 'import.csv');
   assert.deepEqual(stage.complaints, []);
-});
-
-it('reports a failed download of the report', async () => {
-  const { page } = stage;
-  await page.route('**/trpc/*imports.report*', (route) => route.abort());
-  await page.getByRole('button', { name: 'Download report' }).click();
-  await page.getByRole('alert').getByText('Cannot reach the gateway').waitFor();
 });
