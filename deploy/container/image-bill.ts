@@ -1,10 +1,11 @@
 /** The image's bill of materials: Sealgate's components, the Debian packages, and a custom etcd if there is one. */
-import { ROOT, runTool } from '../debian/run-tool.ts';
-import { billText, installedBill, type Component, withDebianPackages } from '../debian/bill-of-materials.ts';
-import { checkVersion, formatEtcdVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { join } from 'node:path';
+
 import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { checkVersion, formatEtcdVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { billText, type Component, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
 import { sha256Of } from '../debian/provenance.ts';
+import { ROOT, runTool } from '../debian/run-tool.ts';
 
 const STATUS = 'var/lib/dpkg/status';
 

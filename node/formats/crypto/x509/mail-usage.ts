@@ -84,7 +84,6 @@ function exactAddress(value: string): string | null {
   return value.startsWith(`${local}@`) ? text : null;
 }
 
-
 /**
  * The canonical mail domains that a domain (gateway) certificate covers: through the addresses of RFC 3183, or through
  * host names if the certificate is explicitly for email. A web server certificate also names a domain, but has no

@@ -1,8 +1,5 @@
 /** Errors from parsing or issuing certificates, CRLs and PKCS#12 files. */
-export type X509ErrorCode =
-  | 'malformed'
-  | 'too-large'
-  | 'profile-violation'; // rejected by our own check before issuing
+export type X509ErrorCode = 'malformed' | 'too-large' | 'profile-violation'; // rejected by our own check before issuing
 
 export class X509Error extends Error {
   readonly code: X509ErrorCode;

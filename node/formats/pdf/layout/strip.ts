@@ -37,7 +37,6 @@ export function shifted(
 export const heightOf = (strips: readonly Strip[]): number =>
   strips.reduce((sum, { height }) => sum + height, 0);
 
-
 /** The narrowest and the widest useful width. */
 export interface Extent {
   readonly min: number;

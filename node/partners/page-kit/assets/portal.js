@@ -35,7 +35,8 @@ function showLocalTimes() {
 /** Removes the saved text of one message, or of all messages if `letter` is null. */
 function forget(letter) {
   for (const key of Object.keys(sessionStorage)) {
-    if (key.startsWith(STORAGE_PREFIX) && (letter === null || key === STORAGE_PREFIX + letter)) sessionStorage.removeItem(key);
+    if (key.startsWith(STORAGE_PREFIX) && (letter === null || key === STORAGE_PREFIX + letter))
+      sessionStorage.removeItem(key);
   }
 }
 

@@ -175,7 +175,10 @@ describe('sealgate apply', () => {
     await demand('publish-rules');
     const { code, out } = await apply(wanted);
     assert.equal(code, 1);
-    assert.match(out, /wanted\.yaml:2: ruleBook: This action requires four-eyes approval[^\n]*\n1 of 2 changes made/);
+    assert.match(
+      out,
+      /wanted\.yaml:2: ruleBook: This action requires four-eyes approval[^\n]*\n1 of 2 changes made/,
+    );
     await demand();
     assert.match(await good(apply(wanted)), /^1 change made/m);
   });
