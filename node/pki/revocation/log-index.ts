@@ -111,7 +111,7 @@ export interface SavedSerialIndex {
   readonly count: number;
 }
 
-export class SerialIndex {
+class SerialIndex {
   /** 0 marks a free slot. Log positions start at 1 and stay below 2^53. */
   #positions: Float64Array = new Float64Array(SLOTS_MIN);
   #marks: Uint32Array = new Uint32Array(SLOTS_MIN);

@@ -1,3 +1,7 @@
+/**
+ * The raw X25519 public key that messages are sealed to. `keys` writes it at its first start, and this waits until
+ * then. It changes when a gateway is removed from the cluster, so it is re-read periodically.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 
