@@ -2,11 +2,11 @@
 import type { TFunction } from 'i18next';
 import { isApiError } from './client.ts';
 
-/** An error raised by the UI itself. Its message is a translation key. */
+/** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}
 
 export function errorText(error: unknown, t: TFunction): string {
-  if (error instanceof TextError) return t(error.message);
+  if (error instanceof TextError) return t(error.message, { detail: error.cause ?? '' });
   if (!isApiError(error)) return t('error.unknown');
   const { data } = error;
   if (!data) return t('error.network');

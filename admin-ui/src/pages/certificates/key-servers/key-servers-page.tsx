@@ -1,9 +1,11 @@
 /** The key servers that are searched for partners' keys, and a manual search. */
+
 import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
 import type { FoundKey, SourceFindings } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
@@ -60,7 +62,8 @@ function FindCard() {
       reason: why,
     });
     const [first] = report.entries;
-    if (report.entries.every(({ outcome }) => outcome === 'refused')) throw new Error(first?.note ?? '');
+    if (report.entries.every(({ outcome }) => outcome === 'refused'))
+      throw new TextError('refusal.not-allowed', { cause: first?.note });
     toast(t('keyServers.imported'));
     find.mutate();
   };
