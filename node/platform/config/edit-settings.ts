@@ -8,8 +8,11 @@
 import {
   accessSync,
   chmodSync,
+  closeSync,
   constants,
   existsSync,
+  fsyncSync,
+  openSync,
   readFileSync,
   realpathSync,
   renameSync,
@@ -18,7 +21,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
 import { readSettingsText, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
@@ -98,7 +100,12 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
     writeFileSync(temporary, content, { mode, flag: 'wx', flush: true });
     chmodSync(temporary, mode); // Overrides the umask, so that everyone who could read the file still can.
     renameSync(temporary, path);
-    syncFolder(dirname(path));
+    const folder = openSync(dirname(path), 'r');
+    try {
+      fsyncSync(folder);
+    } finally {
+      closeSync(folder);
+    }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;

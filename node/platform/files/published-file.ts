@@ -5,13 +5,14 @@
  * the last value is kept; before the first read, the value is null.
  */
 import { readFileSync, statSync } from 'node:fs';
+import type { Log } from '#node/platform/runtime/log.ts';
 
 const CHECK_MS = 250; // A change takes effect within a second of its command.
 
 export function publishedFile<T>(
   path: string,
   parse: (text: string) => T,
-  log: { error(fields: object, message: string): void },
+  log: Log,
 ): (maxAgeMs?: number) => T | null {
   let current: T | null = null;
   let version = '';
