@@ -4,10 +4,10 @@
  * It cannot contain scripts, forms or any action other than the links passed to `link`.
  */
 import { randomBytes } from 'node:crypto';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { isTransposed, type PdfImage } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
-import { memoised } from './memoised.ts';
 import { DocumentFont } from './text/document-font.ts';
 import type { Typeface } from './text/typeface.ts';
 import { type DocumentFacts, metadataXml } from './write/metadata.ts';

@@ -9,6 +9,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PrintPages, PrintPicture, PrintResult } from '#node/formats/render/port.ts';
@@ -26,7 +27,6 @@ import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
 import { PICTURES_MAX, PICTURES_OCTETS_MAX, pictureOctets } from './mail-pictures.ts';
 import { headingRoom, makePdf } from './make-pdf.ts';
-import { memoised } from './memoised.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 

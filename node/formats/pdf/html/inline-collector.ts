@@ -1,6 +1,7 @@
 /** Collects the inline content of one paragraph, collapsing white space as HTML does (CSS Text 3 §4.1). */
+
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
-import { memoised } from '#node/formats/pdf/memoised.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
 import { readableOn } from './css-values.ts';

@@ -1,6 +1,6 @@
 /** Measures blocks and lays them out as strips of a given width. Tables are in `table.ts`. */
 
-import { memoised } from '#node/formats/pdf/memoised.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';

@@ -1,7 +1,7 @@
 /** Writes the drawing operators of one page (ISO 32000-2 §8 and §9). Coordinates start at the top left. */
 import { Buffer } from 'node:buffer';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
-import { memoised } from '#node/formats/pdf/memoised.ts';
 import { type DocumentFont, shownGlyphs } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';

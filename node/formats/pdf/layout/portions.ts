@@ -5,7 +5,7 @@
  * layout table with the whole message in one cell becomes a box.
  */
 
-import { memoised } from '#node/formats/pdf/memoised.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, BoxStyle, Inline, List, Paragraph, Table } from '#node/formats/pdf/text/model.ts';
 
 /** Ten pages. */

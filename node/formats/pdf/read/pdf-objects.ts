@@ -3,7 +3,7 @@
  * Any other PDF throws SyntaxError; PDFs from outside never reach this code.
  */
 import { Buffer } from 'node:buffer';
-import { memoised } from '#node/formats/pdf/memoised.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { ForeignValue } from './imported-pages.ts';
 import { Syntax } from './syntax.ts';
 

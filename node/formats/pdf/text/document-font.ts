@@ -5,7 +5,7 @@
  * readers.
  */
 import { Buffer } from 'node:buffer';
-import { memoised } from '#node/formats/pdf/memoised.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
 import { formatNumber as n, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
 import { subsetFont } from './font-subset.ts';

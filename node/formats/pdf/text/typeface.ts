@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { Blob, Buffer, ClusterLevel, Direction, Face, Font, shape } from 'harfbuzzjs';
-import { memoised } from '#node/formats/pdf/memoised.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { FontTables } from './font-subset.ts';
 import { unpackWoff } from './woff.ts';
 
