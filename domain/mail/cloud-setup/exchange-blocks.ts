@@ -79,10 +79,10 @@ export function checkTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): stri
     `$tenant = ${powerShellValue(tenantId)}`,
     "$connections = @(Get-ConnectionInformation -ErrorAction Stop | Where-Object { $_.State -eq 'Connected' -and -not $_.IsEopSession })",
     ...block('if ($connections.Count -ne 1)', [
-      "throw 'Connect to Exchange Online first, and to one tenant only: Connect-ExchangeOnline'",
+      "throw 'This script requires exactly one Exchange Online connection. Run Connect-ExchangeOnline first.'",
     ]),
     ...block('if ([string]$connections[0].TenantID -ne $tenant)', [
-      "throw ('This script is for the tenant ' + $tenant + '. You are connected to ' + $connections[0].TenantID)",
+      "throw ('This script is for the tenant ' + $tenant + ', but you are connected to ' + $connections[0].TenantID)",
     ]),
   ];
 }
@@ -96,10 +96,10 @@ const arcSealers: readonly string[] = [
 /** Sets `$note` to the text that follows this prefix in our connector's comment, or to an empty string. */
 const readNote = (connector: ExchangeObject, prefix: string): string[] => [
   ...findObject(connector),
-  `$words = ${powerShellValue(prefix)}`,
+  `$prefix = ${powerShellValue(prefix)}`,
   "$note = ''",
-  ...block('if ($found.Count -eq 1 -and ([string]$found[0].Comment).StartsWith($words))', [
-    '$note = ([string]$found[0].Comment).Substring($words.Length)',
+  ...block('if ($found.Count -eq 1 -and ([string]$found[0].Comment).StartsWith($prefix))', [
+    '$note = ([string]$found[0].Comment).Substring($prefix.Length)',
   ]),
 ];
 
@@ -115,20 +115,20 @@ const writeNote = ({ kind }: ExchangeObject, what: string): string =>
  */
 export const trustSeals = (connector: ExchangeObject, domains: readonly string[]): string[] => [
   ...readNote(connector, ARC_NOTE),
-  `$wanted = ${powerShellValue(domains)}`,
+  `$desired = ${powerShellValue(domains)}`,
   "$added = @($note -split ',' | Where-Object { $_ })",
   ...arcSealers,
-  '$missing = @($wanted | Where-Object { $sealers -notcontains $_ })',
-  '$others = @($sealers | Where-Object { $added -notcontains $_ -or $wanted -contains $_ })',
+  '$missing = @($desired | Where-Object { $sealers -notcontains $_ })',
+  '$others = @($sealers | Where-Object { $added -notcontains $_ -or $desired -contains $_ })',
   ...block(
     "if (($missing.Count -gt 0 -or $others.Count -lt $sealers.Count) -and $PSCmdlet.ShouldProcess('trusted ARC sealers', 'Set-ArcConfig'))",
     [
-      writeNote(connector, "($words + (@($added + $missing) -join ','))"),
+      writeNote(connector, "($prefix + (@($added + $missing) -join ','))"),
       '$trusted = @($others + $missing)',
       ...block('if ($trusted.Count -eq 0)', ["$trusted = ' '"]), // This is how an empty list is written.
       'Set-ArcConfig -Identity Default -ArcTrustedSealers $trusted -ErrorAction Stop',
-      '$ours = @($added | Where-Object { $wanted -contains $_ })',
-      writeNote(connector, "($words + (@($ours + $missing) -join ','))"),
+      '$retained = @($added | Where-Object { $desired -contains $_ })',
+      writeNote(connector, "($prefix + (@($retained + $missing) -join ','))"),
     ],
   ),
 ];
@@ -137,9 +137,9 @@ export const disableTnef = (connector: ExchangeObject): string[] => [
   ...findObject(connector),
   '$before = (Get-RemoteDomain -Identity Default -ErrorAction Stop).TNEFEnabled',
   ...block("if ($before -ne $false -and $PSCmdlet.ShouldProcess('Default', 'Set-RemoteDomain'))", [
-    "$was = 'not set'",
-    ...block('if ($before)', ["$was = 'on'"]),
-    writeNote(connector, `(${powerShellValue(TNEF_NOTE)} + $was)`),
+    "$previous = 'not set'",
+    ...block('if ($before)', ["$previous = 'on'"]),
+    writeNote(connector, `(${powerShellValue(TNEF_NOTE)} + $previous)`),
     'Set-RemoteDomain -Identity Default -TNEFEnabled $false -ErrorAction Stop',
   ]),
 ];

@@ -30,8 +30,8 @@ const HEAD = [
   '.SYNOPSIS',
   'Connects Exchange Online to the Sealgate mail gateway.',
   '.DESCRIPTION',
-  'First: Connect-ExchangeOnline',
-  'Then:  run this script with -WhatIf to preview the changes, and again without it to apply them.',
+  'Run Connect-ExchangeOnline first.',
+  'Run this script with -WhatIf to preview the changes, then without -WhatIf to apply them.',
   'Until you run it with -SwitchOn, only test messages are routed through the gateway. It is safe to run again.',
   'This file contains secrets. Delete it when you are done; the gateway can generate it again.',
   '.PARAMETER SwitchOn',
@@ -53,7 +53,10 @@ export function exchangeScript(setup: ExchangeSetup): string {
     ['Connector to the gateway', setObject(toGateway)],
     ['Connector from the gateway', [...setObject(fromGateway), ...isEnabled]],
     ['Trusted ARC sealers', trustSeals(fromGateway, setup.arcDomains)],
-    ['No winmail.dat', setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway)],
+    [
+      'TNEF (winmail.dat) setting of the Default remote domain',
+      setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway),
+    ],
     ['Reject mail that bypasses the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
     ['Remove options that are no longer selected', unwanted.flatMap(removeObject)],
     [
@@ -65,7 +68,7 @@ export function exchangeScript(setup: ExchangeSetup): string {
       [...lastPriority, ...last.filter(isWanted).flatMap((rule) => setObject(rule, 'end'))],
     ],
     ['Warn about existing rules that stop rule processing', rulesThatStop(setup)],
-    ['Switch on or off', switchCommands(waiting)],
+    ['Enable or disable routing through the gateway', switchCommands(waiting)],
   ];
   const body = sections.flatMap(([title, lines]) => (lines.length > 0 ? ['', `# ${title}`, ...lines] : []));
   return [...HEAD, ...body, '', ...closingMessages(setup), ''].join('\r\n');
@@ -77,14 +80,14 @@ const acceptedDomain = (name: string): string[] => [
   `$certificate = ${powerShellValue(name)}`,
   '$accepted = @(Get-AcceptedDomain -ResultSize Unlimited -ErrorAction Stop | Where-Object { [string]$_.DomainName -eq $certificate })',
   ...block('if ($accepted.Count -eq 0)', [
-    "throw ('Add the domain ' + $certificate + ' to your tenant first: admin.microsoft.com, Settings, Domains')",
+    "throw ('Add the domain ' + $certificate + ' to your tenant first, under Settings > Domains at admin.microsoft.com.')",
   ]),
 ];
 
 const isEnabled = [
-  '$back = @(Get-InboundConnector -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name -and $_.Enabled })',
-  ...block('if ($back.Count -eq 0 -and -not $WhatIfPreference)', [
-    "Write-Warning ('The connector ' + $name + ' is disabled. Ask Microsoft Support to enable it: the admin UI of the gateway has a template for the request.')",
+  '$enabled = @(Get-InboundConnector -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name -and $_.Enabled })',
+  ...block('if ($enabled.Count -eq 0 -and -not $WhatIfPreference)', [
+    "Write-Warning ('The connector ' + $name + ' is disabled. Ask Microsoft Support to enable it. The Sealgate admin UI provides a template for the request.')",
   ]),
 ];
 
@@ -92,8 +95,8 @@ const lastPriority = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAc
 
 /** Warns about tenant rules that stop rule processing, because the mail they match would leave unprotected. */
 const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
-  `$ours = ${powerShellValue(`Sealgate ${name}: `)}`,
-  "$stopping = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.State -eq 'Enabled' -and $_.StopRuleProcessing -and -not $_.Name.StartsWith($ours) })",
+  `$rulePrefix = ${powerShellValue(`Sealgate ${name}: `)}`,
+  "$stopping = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.State -eq 'Enabled' -and $_.StopRuleProcessing -and -not $_.Name.StartsWith($rulePrefix) })",
   ...block('foreach ($rule in $stopping)', [
     "Write-Warning ('Mail that matches the rule ' + $rule.Name + ' does not reach the gateway, because that rule stops rule processing.')",
   ]),
@@ -101,10 +104,10 @@ const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
 
 function switchCommands(waiting: readonly ExchangeObject[]): string[] {
   return [
-    ...block('if ($SwitchOn -and $SwitchOff)', ["throw 'Either -SwitchOn or -SwitchOff'"]),
+    ...block('if ($SwitchOn -and $SwitchOff)', ["throw '-SwitchOn and -SwitchOff cannot be used together.'"]),
     ...block('if ($SwitchOn)', [
-      ...block('if ($back.Count -eq 0)', [
-        "throw 'Not switched on: the connector from the gateway is disabled, so mail would be lost.'",
+      ...block('if ($enabled.Count -eq 0)', [
+        "throw 'Routing was not enabled: the connector from the gateway is disabled, so mail would be lost.'",
       ]),
       ...waiting.flatMap((item) => switchObject(item, true)),
     ]),
@@ -118,12 +121,12 @@ function switchCommands(waiting: readonly ExchangeObject[]): string[] {
 const closingMessages = (setup: ExchangeSetup): string[] =>
   block('if (-not $WhatIfPreference)', [
     ...block('if ($SwitchOn)', [
-      "Write-Output 'Switched on. Rule changes can take up to 30 minutes to take effect.'",
+      "Write-Output 'Routing through the gateway is enabled. Rule changes can take up to 30 minutes to take effect.'",
     ]),
     ...block('elseif ($SwitchOff)', [
-      "Write-Output 'Switched off. Rule changes can take up to 30 minutes to take effect.'",
+      "Write-Output 'Routing through the gateway is disabled. Rule changes can take up to 30 minutes to take effect.'",
     ]),
     ...block('else', [
-      `Write-Output 'Done. Within 30 minutes, mail with ${testWord(setup)} in its subject is routed through the gateway.'`,
+      `Write-Output 'Done. Within 30 minutes, mail with ${testWord(setup)} in the subject will be routed through the gateway.'`,
     ]),
   ]);

@@ -14,9 +14,8 @@ const HEAD = [
   '.SYNOPSIS',
   'Disconnects Exchange Online from the Sealgate mail gateway.',
   '.DESCRIPTION',
-  'First: Connect-ExchangeOnline',
-  'Then:  run this script to restore the previous routing.',
-  'Last:  when the gateway has no mail queued for this tenant, run it with -Finish.',
+  'Run Connect-ExchangeOnline first, then run this script to restore the previous routing.',
+  'When the gateway has no mail queued for this tenant, run the script again with -Finish.',
   'Use -WhatIf to preview the changes.',
   '.PARAMETER Finish',
   'Also removes the connectors, and restores the tenant settings that were changed.',
@@ -41,7 +40,7 @@ export function exchangeUndoScript(setup: ExchangeSetup): string {
     '',
     ...block('if (-not $Finish)', [
       ...block('if (-not $WhatIfPreference)', [
-        "Write-Output 'The previous routing applies again within 30 minutes. When the gateway has no mail queued for this tenant, run this script with -Finish.'",
+        "Write-Output 'The previous routing will be restored within 30 minutes. When the gateway has no mail queued for this tenant, run this script with -Finish.'",
       ]),
       'return',
     ]),

@@ -139,7 +139,7 @@ describe('the Exchange Online setup script', () => {
   it('reports that Microsoft must enable the connector, and cannot be activated before that', () => {
     const tenant = usedTenant({ newConnectorsAreOff: true });
     assert.match(run(exchangeScript(SETUP), tenant).warnings.join(), /Ask Microsoft Support/);
-    assert.match(run(exchangeScript(SETUP), tenant, 'SwitchOn').error!, /Not switched on/);
+    assert.match(run(exchangeScript(SETUP), tenant, 'SwitchOn').error!, /Routing was not enabled/);
     assert.ok(!rulesThatAreOn(tenant).includes('Sealgate contoso: out'));
   });
 
