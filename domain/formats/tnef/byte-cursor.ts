@@ -18,7 +18,7 @@ export class ByteCursor {
 
   /** A view, never a copy. */
   take(sizeBytes: number): Buffer {
-    if (sizeBytes > this.left) throw new TnefError('it is cut off or damaged');
+    if (sizeBytes > this.left) throw new TnefError('it is truncated or corrupt');
     this.#at += sizeBytes;
     return this.#octets.subarray(this.#at - sizeBytes, this.#at);
   }

@@ -22,10 +22,10 @@ export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
   const kind = head.u32();
   const checksum = head.u32();
   const body = head.rest();
-  if (rawBytes > bytesMax) throw new TnefError('its text is too large');
+  if (rawBytes > bytesMax) throw new TnefError('its message body is too large');
   if (kind === UNCOMPRESSED) return body.subarray(0, rawBytes);
-  if (kind !== COMPRESSED) throw new TnefError('its text is compressed in an unknown way');
-  if (crc32(body) !== checksum) throw new TnefError('its text is damaged');
+  if (kind !== COMPRESSED) throw new TnefError('its message body uses an unknown compression format');
+  if (crc32(body) !== checksum) throw new TnefError('its message body is corrupt');
   return expand(body, rawBytes);
 }
 

@@ -37,7 +37,7 @@ export class MapiProperties {
       const fixedBytes = FIXED_BYTES[type];
       const isVariable = VARIABLE.has(type);
       if (!isVariable && fixedBytes === undefined)
-        throw new TnefError('it has a property of an unknown type');
+        throw new TnefError('it contains an unknown MAPI property type');
       const count = isVariable || (tag & MULTIPLE) !== 0 ? from.u32() : 1;
       for (let i = 0; i < count; i += 1) {
         const value = fixedBytes === undefined ? readSizedValue(from) : from.take(fixedBytes);

@@ -26,15 +26,14 @@ export function outlookOnlyFeatures(message: OutlookMessage, participants: MailP
   const { properties, messageClass, files } = message;
   const features: string[] = [];
   if (isMeeting(message)) {
-    if (meetingOf(message, participants) === null)
-      features.push('a meeting that is a series, or not complete');
-    else if (isCounterProposal(message)) features.push('a proposed new time');
+    if (meetingOf(message, participants) === null) features.push('a recurring or incomplete meeting');
+    else if (isCounterProposal(message)) features.push('a proposal for a new meeting time');
   } else if (!ORDINARY.test(messageClass))
-    features.push(`an item of the kind ${cleanLine(messageClass).slice(0, 60)}`);
+    features.push(`an item of message class ${cleanLine(messageClass).slice(0, 60)}`);
   else if (properties.text(PROPERTY.flagRequest) !== '' || properties.isTrue(PROPERTY.reminderSet))
     features.push('a follow-up flag');
   if (votingOptions(message)?.length !== 0) features.push('voting buttons');
-  if (voteOf(message) !== '') features.push('a vote');
+  if (voteOf(message) !== '') features.push('a voting response');
   const attached = files.flatMap((file) => (file.kind === 'message' ? [file.message] : []));
   return [...features, ...attached.flatMap((inner) => outlookOnlyFeatures(inner, participants))];
 }

@@ -100,7 +100,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
       properties = new MapiProperties(codePage).read(new ByteCursor(data));
     else if (attribute === ATTRIBUTE.recipients) people = readRecipients(data, codePage);
     else if (attribute === ATTRIBUTE.attachRenderData) {
-      if (files.length >= FILES_MAX) throw new TnefError(`it has more than ${FILES_MAX} files`);
+      if (files.length >= FILES_MAX) throw new TnefError(`it has more than ${FILES_MAX} attachments`);
       files.push({ title: '', content: null, properties: null });
     } else if (!takeFilePart(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
   }
@@ -162,7 +162,7 @@ function fileOf(
   const octets = content ?? properties?.octets(PROPERTY.attachContent) ?? null;
   const isObject = object !== null || properties?.number(PROPERTY.attachMethod) === OLE;
   if (isObject || octets === null) {
-    notRead.push(isObject ? 'an object of another program' : 'a file that is only linked');
+    notRead.push(isObject ? 'an embedded OLE object' : 'a link to an external file');
     return [];
   }
   const mediaType = properties?.text(PROPERTY.attachMediaType).trim().toLowerCase() ?? '';
@@ -187,7 +187,7 @@ function bodyOf(draft: BodyDraft): Pick<OutlookMessage, 'text' | 'html'> {
   const rtf = decompressRtf(compressed, budget.rtfBytes);
   budget.rtfBytes -= rtf.length;
   const body = readRtfBody(rtf);
-  if (body.hasPictures) notRead.push('a picture within its text');
+  if (body.hasPictures) notRead.push('an image embedded in the RTF body');
   if (body.kind === 'text') return { text: text || body.text, html: null };
   return { text, html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text } };
 }
@@ -204,7 +204,7 @@ function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | nul
   const octets = end < 0 ? stored : stored.subarray(0, end);
   const page = properties.number(PROPERTY.internetCodePage) ?? codePage;
   const charset = charsetOfCodePage(page);
-  if (charset === null) throw new TnefError(`its text is in code page ${page}`);
+  if (charset === null) throw new TnefError(`its message body uses unsupported code page ${page}`);
   return { octets, charset, text: decodeCodePage(page, octets) };
 }
 

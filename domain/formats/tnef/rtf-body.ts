@@ -40,7 +40,7 @@ class Pieces {
 
   add(text: string): void {
     this.#size += text.length;
-    if (this.#size > CHARACTERS_MAX) throw new TnefError('its text is too large');
+    if (this.#size > CHARACTERS_MAX) throw new TnefError('its message body is too large');
     this.#pieces.push(text);
   }
 

@@ -103,7 +103,7 @@ export class RtfReader {
     this.#toSkip = 0;
     this.#isStarred = false;
     if (kind === 'open') {
-      if (this.#outer.length >= DEPTH_MAX) throw new TnefError('its text is nested too deep');
+      if (this.#outer.length >= DEPTH_MAX) throw new TnefError('its RTF body is nested too deeply');
       this.#outer.push({ ...this.#state });
       return;
     }

@@ -121,7 +121,7 @@ interface Unpacked {
   readonly kept?: OutlookMessage;
 }
 
-const TOO_MANY = leftUnchanged(`the message has more than ${FILES_MAX} of them`);
+const TOO_MANY = leftUnchanged(`the message has more than ${FILES_MAX} winmail.dat files`);
 
 function rewritten(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
@@ -159,7 +159,7 @@ function placesIn(root: MimeEntity, insideSignatures: boolean): Place[] {
 }
 
 function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budget: TnefBudget): Unpacked {
-  if (place.isSigned) return leftUnchanged('a signature covers it');
+  if (place.isSigned) return leftUnchanged('it is part of signed content');
   try {
     const message = readFile(octets, place.file, budget);
     return planReplacement(octets, place, message, settings);
@@ -167,7 +167,7 @@ function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budge
     // A name or address that cannot be written to a header also counts as a defect of the file.
     if (error instanceof TnefError) return leftUnchanged(error.message);
     if (error instanceof HeaderFieldRefused)
-      return leftUnchanged('it contains names that are not valid in a message');
+      return leftUnchanged('it contains a name or address that is not valid in a header field');
     throw error;
   }
 }
@@ -208,7 +208,7 @@ function planReplacement(
   const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, participants)]);
   const isKept = notRead.size > 0;
   const note = isKept
-    ? `winmail.dat was unpacked, and is kept in the message because of ${[...notRead].join(', ')}`
+    ? `winmail.dat was unpacked, but remains attached because it contains ${[...notRead].join(', ')}`
     : 'winmail.dat was unpacked';
   const result = { note, ...(isKept && { kept: message }) };
   const changes: Change[] = [];

@@ -39,7 +39,7 @@ export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'
   const { octets, entity } = mail;
   return {
     mail: { octets, entity },
-    notes: ['winmail.dat was not unpacked: another gateway has already done so'],
+    notes: ['winmail.dat was not unpacked: another gateway has already unpacked it'],
   };
 }
 
@@ -100,7 +100,7 @@ export function unpackedCopy(version: Version, { copy, outside, toOurs, setting 
   // Internal mail is left alone, because Outlook reads its own format.
   if (!isChanged && !outside && toOurs) return version;
   if (!isChanged && firstValue(version.entity.header, 'dkim-signature') !== null)
-    return { ...version, notes: ["winmail.dat was not unpacked: the message's DKIM signature covers it"] };
+    return { ...version, notes: ['winmail.dat was not unpacked: unpacking would break the DKIM signature'] };
   const { mail, notes } = unpackedOnce(version);
   const isDone = mail.entity !== version.entity;
   return {

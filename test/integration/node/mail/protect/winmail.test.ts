@@ -66,7 +66,7 @@ describe('winmail.dat in an outgoing message', () => {
     const signed = mailOf(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     const left = await stage.send(signed, [bob]);
     assert.deepEqual(filesOf(left), ['winmail.dat']);
-    assert.match(noteOf(left), /the message's DKIM signature covers it/);
+    assert.match(noteOf(left), /unpacking would break the DKIM signature/);
     assert.deepEqual(filesOf(await stage.send(mailOf(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
     await stage.publish({ ...rules({ do: 'addHeader', name: 'X-A', value: 'b' }), unpackWinmail: 'always' });
     assert.deepEqual(filesOf(await stage.send(signed, [bob])), ['The list.pdf']);

@@ -177,7 +177,10 @@ describe('a meeting in winmail.dat', () => {
   it('stays in winmail.dat next to its text if it is recurring, and the trace says so', () => {
     const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
-    assert.match(seen.notes[0] ?? '', /is kept in the message because of a meeting that is a series/);
+    assert.match(
+      seen.notes[0] ?? '',
+      /remains attached because it contains a recurring or incomplete meeting/,
+    );
   });
 });
 
@@ -192,7 +195,7 @@ describe('unreadable content', () => {
   it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
       kept(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
-      /was not unpacked: it is cut off or damaged/,
+      /was not unpacked: it is truncated or corrupt/,
     );
     assert.match(kept(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
     const deep = Array.from({ length: 12 }).reduce<object>(
@@ -212,7 +215,7 @@ describe('unreadable content', () => {
     const mail = Buffer.from(
       [...signed, '--s', 'Content-Type: application/pkcs7-signature', '', 'x', '--s--', ''].join('\r\n'),
     );
-    assert.match(kept(mail)[0]!, /a signature covers it/);
+    assert.match(kept(mail)[0]!, /it is part of signed content/);
   });
 
   it('stays next to the readable content: an embedded object or a task', () => {
@@ -234,7 +237,7 @@ describe('unreadable content', () => {
     const packed = compressRtf(rtf);
     assert.ok(packed.length < 200);
     assert.deepEqual(decompressRtf(packed, rtf.length), rtf);
-    assert.throws(() => decompressRtf(packed, rtf.length - 1), /its text is too large/);
+    assert.throws(() => decompressRtf(packed, rtf.length - 1), /its message body is too large/);
   });
 
   it('never causes a failure, whichever bytes are changed', () => {
