@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """An independent verifier for Sealgate audit exports. It implements docs/reference/audit-export.md and shares no code with the gateway.
 
-    python3 verify-export.py log.jsonl [clock-root.pem]
+    python3 verify-export.py log.jsonl [tsa-roots.pem]
 
 Requires PyNaCl (Debian: python3-nacl). Given a file of root certificates, it verifies each timestamp with `openssl ts`; otherwise it
 only checks that each timestamp covers this log. Exits with 0 if the export is complete and unmodified, or with 1 and the first bad line.
@@ -19,144 +19,147 @@ from nacl.exceptions import CryptoError
 from nacl.signing import VerifyKey
 
 
-class Wrong(Exception):
+class VerificationError(Exception):
     pass
 
 
-def need(holds, problem):
-    if not holds:
-        raise Wrong(problem)
+def require(condition, message):
+    if not condition:
+        raise VerificationError(message)
 
 
 def text(value):
-    need(isinstance(value, str), "is no text")
+    require(isinstance(value, str), "expected a string")
     return value
 
 
 def count(value):
-    need(type(value) is int and 0 <= value < 2**53, "is no count")
+    require(type(value) is int and 0 <= value < 2**53, "expected an integer from 0 to 2^53 - 1")
     return value
 
 
 def decimal(value):
-    need(re.fullmatch("0|[1-9][0-9]*", text(value)), "is no decimal")
+    require(re.fullmatch("0|[1-9][0-9]*", text(value)), "expected a decimal string")
     return int(value)
 
 
 def digest(value):
-    need(re.fullmatch("[0-9a-f]{64}", text(value)), "is no hash")
+    require(re.fullmatch("[0-9a-f]{64}", text(value)), "expected a SHA-256 hash in lower-case hex")
     return bytes.fromhex(value)
 
 
-def octets(value):
+def base64url(value):
     raw = base64.urlsafe_b64decode(text(value) + "==")
-    need(base64.urlsafe_b64encode(raw).decode().rstrip("=") == value, "is no base64url")
+    require(base64.urlsafe_b64encode(raw).decode().rstrip("=") == value, "expected canonical base64url")
     return raw
 
 
 def payload(value):
     if isinstance(value, str):
         return value.encode()
-    raw = fields(value, {"base64url": octets})["base64url"]
-    need(raw.decode(errors="replace").encode() != raw, "has a payload of UTF-8 that is not written as text")
+    raw = fields(value, {"base64url": base64url})["base64url"]
+    require(raw.decode(errors="replace").encode() != raw, "a valid UTF-8 payload must be written as a string")
     return raw
 
 
 def keys(value):
-    need(isinstance(value, dict), "has no keys")
-    return {node: VerifyKey(octets(key)) for node, key in value.items()}
+    require(isinstance(value, dict), "expected an object of public keys")
+    return {node: VerifyKey(base64url(key)) for node, key in value.items()}
 
 
 def fields(value, types):
-    need(isinstance(value, dict) and list(value) == list(types), "has other fields")
-    return {name: read(value[name]) for name, read in types.items()}
+    require(isinstance(value, dict) and list(value) == list(types), "missing, unexpected or misordered fields")
+    return {name: parse(value[name]) for name, parse in types.items()}
 
 
 HEADER = {"format": text, "version": count, "clusterId": text, "keys": keys}
 EVENT = {
     "position": decimal, "generation": count, "stream": text, "streamVersion": count, "kind": text, "schema": count,
     "atMs": count, "actor": text, "reason": text, "id": text, "node": text, "payload": payload,
-    "prev": digest, "hash": digest, "signature": octets,
+    "prev": digest, "hash": digest, "signature": base64url,
 }
 HEAD = {
     "clusterId": text, "generation": count, "position": decimal, "hash": digest, "atMs": count, "node": text,
-    "signature": octets,
+    "signature": base64url,
 }
 
 
-def parsed(line):
+def parse_line(line):
     value = json.loads(line.decode())
-    again = json.dumps(value, ensure_ascii=False, separators=(",", ":")) + "\n"
-    need(again.encode() == line, "is not written in the one way")
+    canonical = json.dumps(value, ensure_ascii=False, separators=(",", ":")) + "\n"
+    require(canonical.encode() == line, "the line is not in canonical form")
     return value
 
 
-def sized(raw):
+def length_prefixed(raw):
     return struct.pack(">I", len(raw)) + raw
 
 
-def lines(*values):
+def join_lines(*values):
     return "".join(f"{value}\n" for value in values).encode()
 
 
 class Log:
     def __init__(self, header, roots):
         header = fields(header, HEADER)
-        need((header["format"], header["version"]) == ("sealgate-log-export", 1), "is of another format")
+        require((header["format"], header["version"]) == ("sealgate-log-export", 1), "unsupported format or version")
         self.cluster, self.keys, self.roots = header["clusterId"], header["keys"], roots
         self.position, self.hash, self.generation = 0, bytes(32), 1
         self.unstamped = {}  # Position -> hash, for events after the last timestamped head.
-        self.stamps, self.has_ended = 0, False
+        self.timestamps, self.has_ended = 0, False
 
-    def take(self, line):
-        need(not self.has_ended, "follows the end")
-        need(isinstance(line, dict) and len(line) == 1, "is no line of an export")
+    def verify_record(self, line):
+        require(not self.has_ended, "data after the end record")
+        require(isinstance(line, dict) and len(line) == 1, "expected an object with one field")
         [(name, value)] = line.items()
         if name == "event":
-            return self.event(fields(value, EVENT))
-        need(name in ("checkpoint", "end"), "is no line of an export")
-        self.head("export" if name == "end" else "checkpoint", fields(value, HEAD))
+            return self.verify_event(fields(value, EVENT))
+        require(name in ("checkpoint", "end"), "unknown record type")
+        self.verify_head("export" if name == "end" else "checkpoint", fields(value, HEAD))
         self.has_ended = name == "end"
 
-    def signed(self, message, by):
-        need(by["node"] in self.keys, "is signed by nobody who is known")
-        self.keys[by["node"]].verify(message, by["signature"])
+    def verify_signature(self, message, record):
+        require(record["node"] in self.keys, "signed by an unknown node")
+        self.keys[record["node"]].verify(message, record["signature"])
 
-    def event(self, e):
-        need(e["position"] == self.position + 1, "is not the next event")
-        need(e["prev"] == self.hash, "does not follow the event before it")
-        canonical = struct.pack(">BQIQQI", 1, e["position"], e["generation"], e["streamVersion"], e["atMs"], e["schema"])
+    def verify_event(self, event):
+        require(event["position"] == self.position + 1, "event out of sequence")
+        require(event["prev"] == self.hash, "prev does not match the hash of the previous event")
+        canonical = struct.pack(
+            ">BQIQQI", 1, event["position"], event["generation"], event["streamVersion"], event["atMs"], event["schema"]
+        )
         for name in ("id", "stream", "kind", "actor", "node", "reason"):
-            canonical += sized(e[name].encode())
-        canonical += e["prev"] + sized(e["payload"])
-        need(hashlib.sha256(canonical).digest() == e["hash"], "does not have its hash")
-        need(e["generation"] >= self.generation, "is of an older generation")
-        self.signed(e["hash"], e)
-        if (e["stream"], e["kind"]) == ("checkpoint-stamps", "CheckpointStamped"):
-            self.stamp(json.loads(e["payload"]))
-        self.position, self.hash, self.generation = e["position"], e["hash"], e["generation"]
+            canonical += length_prefixed(event[name].encode())
+        canonical += event["prev"] + length_prefixed(event["payload"])
+        require(hashlib.sha256(canonical).digest() == event["hash"], "the event does not match its hash")
+        require(event["generation"] >= self.generation, "the event is from an older generation")
+        self.verify_signature(event["hash"], event)
+        if (event["stream"], event["kind"]) == ("checkpoint-stamps", "CheckpointStamped"):
+            self.verify_timestamp(json.loads(event["payload"]))
+        self.position, self.hash, self.generation = event["position"], event["hash"], event["generation"]
         self.unstamped[self.position] = self.hash
 
-    def head(self, purpose, h):
-        ours = (self.cluster, self.position, self.hash, self.generation)
-        need((h["clusterId"], h["position"], h["hash"], h["generation"]) == ours, "is not the head of this log")
-        said = (h["clusterId"], h["generation"], h["position"], h["hash"].hex(), h["atMs"], h["node"])
-        self.signed(lines(f"sealgate {purpose} 1", *said), h)
+    def verify_head(self, purpose, head):
+        expected = (self.cluster, self.position, self.hash, self.generation)
+        actual = (head["clusterId"], head["position"], head["hash"], head["generation"])
+        require(actual == expected, "the signed head does not match this log")
+        values = (head["clusterId"], head["generation"], head["position"], head["hash"].hex(), head["atMs"], head["node"])
+        self.verify_signature(join_lines(f"sealgate {purpose} 1", *values), head)
 
-    def stamp(self, s):
-        position, token = decimal(s["position"]), octets(s["token"])
-        need(self.unstamped.get(position) == digest(s["hash"]), "stamps a head that this log never had")
-        imprint = hashlib.sha256(lines("sealgate stamp 1", self.cluster, position, s["hash"]))
-        need(imprint.digest() in token, "has a time stamp that is not over this log")
+    def verify_timestamp(self, stamp):
+        position, token = decimal(stamp["position"]), base64url(stamp["token"])
+        require(self.unstamped.get(position) == digest(stamp["hash"]), "the timestamp refers to an unknown head")
+        imprint = hashlib.sha256(join_lines("sealgate stamp 1", self.cluster, position, stamp["hash"]))
+        require(imprint.digest() in token, "the timestamp does not cover this log")
         if self.roots:
             with tempfile.NamedTemporaryFile() as file:
                 file.write(token)
                 file.flush()
-                check = ["openssl", "ts", "-verify", "-digest", imprint.hexdigest(), "-in", file.name, "-token_in"]
-                done = subprocess.run(check + ["-CAfile", self.roots], capture_output=True)
-            need(done.returncode == 0, "has a time stamp that OpenSSL does not accept")
-        self.unstamped = {at: known for at, known in self.unstamped.items() if at > position}
-        self.stamps += 1
+                command = ["openssl", "ts", "-verify", "-digest", imprint.hexdigest(), "-in", file.name, "-token_in"]
+                result = subprocess.run(command + ["-CAfile", self.roots], capture_output=True)
+            require(result.returncode == 0, "OpenSSL rejected the timestamp")
+        self.unstamped = {later: value for later, value in self.unstamped.items() if later > position}
+        self.timestamps += 1
 
 
 def verify(path, roots=None):
@@ -166,21 +169,21 @@ def verify(path, roots=None):
         try:
             for number, line in enumerate(file, 1):
                 if log is None:
-                    log = Log(parsed(line), roots)
+                    log = Log(parse_line(line), roots)
                 else:
-                    log.take(parsed(line))
-            need(log is not None and log.has_ended, "is the last one, but not the end")
-        except (Wrong, CryptoError, ValueError, KeyError, TypeError, struct.error) as problem:
-            return False, f"WRONG line {number}: {problem}"
-    told = [f"OK {log.position} events, {log.stamps} time stamps" + ("" if roots else " (their signatures were not checked)")]
-    told += [f"signed by {node}, key {hashlib.sha256(bytes(key)).hexdigest()}" for node, key in log.keys.items()]
-    return True, "\n".join(told)
+                    log.verify_record(parse_line(line))
+            require(log is not None and log.has_ended, "the end record is missing")
+        except (VerificationError, CryptoError, ValueError, KeyError, TypeError, struct.error) as error:
+            return False, f"FAILED line {number}: {error}"
+    report = [f"OK {log.position} events, {log.timestamps} timestamps" + ("" if roots else " (timestamp signatures not verified)")]
+    report += [f"signed by {node}, key {hashlib.sha256(bytes(key)).hexdigest()}" for node, key in log.keys.items()]
+    return True, "\n".join(report)
 
 
 if __name__ == "__main__":
     if len(sys.argv) not in (2, 3):
         print(__doc__, file=sys.stderr)
         sys.exit(2)
-    is_right, words = verify(*sys.argv[1:])
-    print(words)
-    sys.exit(0 if is_right else 1)
+    is_valid, output = verify(*sys.argv[1:])
+    print(output)
+    sys.exit(0 if is_valid else 1)

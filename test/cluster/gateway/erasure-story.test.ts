@@ -254,7 +254,7 @@ describe('the log afterwards', () => {
       'root.pem',
     ];
     assert.match(clock.run(check).toString(), /Verification: OK/);
-    assert.match(secondVerifier(fileOf('log.jsonl'), roots).out, /^OK \d+ events, 1 time stamps\n/);
+    assert.match(secondVerifier(fileOf('log.jsonl'), roots).out, /^OK \d+ events, 1 timestamps\n/);
   });
 
   it('records who exported data', async () => {

@@ -107,7 +107,10 @@ describe('time stamps of the log', () => {
     const report = await verifyExport(file, { roots: certificatesInFile(stranger.certificate) });
     assert.match(report.firstWrong?.problem ?? '', /does not chain to the given CAs/);
     writeFileSync(join(clock.folder, 'stranger.pem'), stranger.certificate);
-    assert.match(secondVerifier(file, join(clock.folder, 'stranger.pem')).out, /OpenSSL does not accept/);
+    assert.match(
+      secondVerifier(file, join(clock.folder, 'stranger.pem')).out,
+      /OpenSSL rejected the timestamp/,
+    );
   });
 
   it("cannot be moved to another head, even with the gateway's key", async () => {
@@ -121,6 +124,6 @@ describe('time stamps of the log', () => {
     );
     const file = await exported();
     assert.match((await verifyExport(file)).firstWrong?.problem ?? '', /does not cover this log/);
-    assert.match(secondVerifier(file).out, /^WRONG.*not over this log/);
+    assert.match(secondVerifier(file).out, /^FAILED.*does not cover this log/);
   });
 });

@@ -16,5 +16,5 @@ export function secondVerdicts(files: readonly string[]): (number | null)[] {
   const lines = execFileSync(PYTHON, ['-c', program, ...files], { encoding: 'utf8' })
     .trimEnd()
     .split('\n');
-  return lines.map((line) => (line.startsWith('OK') ? null : Number(line.replace('WRONG line ', ''))));
+  return lines.map((line) => (line.startsWith('OK') ? null : Number(line.replace('FAILED line ', ''))));
 }
