@@ -1,4 +1,4 @@
-/** Which way arrows may point (ARCHITECTURE.md). Type-only imports count. */
+/** Allowed import directions (ARCHITECTURE.md). Type-only imports count. */
 const only = (name, from, allowed) => ({
   name,
   severity: 'error',

@@ -1,10 +1,10 @@
-// Before the first paint: the chosen colour scheme, or the system's, so that nothing flashes.
+// Applies the selected or system colour scheme before the first paint, to avoid a flash of the wrong one.
 (() => {
   let chosen = null;
   try {
     chosen = localStorage.getItem('sealgate-colour-scheme');
   } catch {
-    // Storage may be switched off; the system's scheme is used then.
+    // If storage is disabled, fall back to the system scheme.
   }
   const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
   const scheme = chosen === 'light' || chosen === 'dark' ? chosen : system;

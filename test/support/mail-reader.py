@@ -1,6 +1,6 @@
-"""What a mail program shows of each mail: a list of base64 texts on standard input, JSON on standard output.
+"""Reads a JSON list of base64-encoded messages from standard input, and prints as JSON what a mail client would display.
 
-Python's email package reads the mails: it shares no code with Sealgate.
+The messages are parsed by Python's email package, which shares no code with Sealgate.
 """
 import base64
 import email
@@ -10,7 +10,7 @@ import sys
 
 
 def decoded(content, charset):
-    """Without a charset, or with one that nobody knows, programs look whether it is UTF-8."""
+    """If the charset is missing or unknown, mail clients try UTF-8."""
     for name in (charset, 'utf-8'):
         try:
             return content.decode(name)

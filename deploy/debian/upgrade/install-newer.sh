@@ -37,8 +37,8 @@ candidates() {
     case ${file##*/} in *[!A-Za-z0-9._+~%-]*) continue ;; esac
     if [ ! -f "$file" ] || ! is_protected "$file"; then continue; fi
     # shellcheck disable=SC2016 # These are dpkg fields, not shell variables.
-    dpkg-deb --show --showformat '${Package} ${Architecture} ${Version}\n' "$file" | while read -r name machine version; do
-      if [ "$name" = sealgate ] && [ "$machine" = "$(dpkg --print-architecture)" ]; then echo "$version $file"; fi
+    dpkg-deb --show --showformat '${Package} ${Architecture} ${Version}\n' "$file" | while read -r name architecture version; do
+      if [ "$name" = sealgate ] && [ "$architecture" = "$(dpkg --print-architecture)" ]; then echo "$version $file"; fi
     done
   done
 }
@@ -61,11 +61,11 @@ record_state() {
 report_last() {
   [ -f "$state/last" ] || return 0
   # While this lock is held, no installation is running or can start.
-  if flock --shared --nonblock 9; then is_over=yes; else is_over=no; fi
+  if flock --shared --nonblock 9; then is_idle=yes; else is_idle=no; fi
   read -r version begun end <"$state/last"
-  if [ "$end" = running ] && [ $is_over = yes ]; then
+  if [ "$end" = running ] && [ $is_idle = yes ]; then
     echo "last $version $begun failed"
-    echo "said the installation was interrupted; on this machine run: dpkg --configure -a"
+    echo "said the installation was interrupted; run dpkg --configure -a on this machine"
     return
   fi
   echo "last $version $begun $end"
@@ -78,7 +78,7 @@ install_offered() {
   while read -r version source; do
     if [ "$request" = "install $version" ]; then install "$version" "$source"; fi
   done <"$state/offers"
-  refuse "this version is not on offer"
+  refuse "this version is not available"
 }
 
 install() {
@@ -101,6 +101,6 @@ case $request in
 offers) offers | sed 's/ .*//; s/^/offer /' | sort -uV ;;
 last) report_last ;;
 'install '*) install_offered ;;
-*) refuse "this is not understood" ;;
+*) refuse "unknown request" ;;
 esac
 echo end

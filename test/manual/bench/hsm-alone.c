@@ -1,6 +1,6 @@
 /*
- * What the module does by itself: SESSIONS threads, each with a session, sign with the key KEY for MS milliseconds.
- * hsm-alone MODULE TOKEN PIN KEY SESSIONS MS → signatures a second.
+ * Measures a PKCS#11 module's raw throughput: SESSIONS threads, each with its own session, sign with KEY for MS milliseconds.
+ * Usage: hsm-alone MODULE TOKEN PIN KEY SESSIONS MS. Prints signatures per second.
  */
 #include <dlfcn.h>
 #include <pthread.h>

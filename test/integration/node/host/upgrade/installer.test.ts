@@ -90,7 +90,7 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
 
   it('accepts only an available version', async () => {
     for (const asked of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
-      await assert.rejects(installer.install(asked), /refuses: this version is not on offer/, asked);
+      await assert.rejects(installer.install(asked), /refuses: this version is not available/, asked);
     assert.equal(await installer.last(), null);
   });
 

@@ -1,12 +1,21 @@
 /*
- * A stand-in for the faults that SoftHSM cannot have: a PKCS#11 module that hands every call on to SoftHSM, unless the
- * file in FAULTS says otherwise. Its lines: `slow MS` (each signature takes so long more), `login MS` and `end MS` (so do
- * C_Login and C_Finalize), `gone` (the token is pulled out: no slot, no session lives on), `broken` (no object can be
- * looked for), `lacks N` (mechanism N, decimal, is not there), `line N` (each thread has a connection and a login of its own,
- * as with p11-kit's client; another N breaks them, until that thread calls C_Finalize), `full` (no further session
- * is opened), `protected` (none that writes), `vague` (a key that cannot be used is CKR_HOST_MEMORY, as with NSS),
- * `ignores N` (a secret key is made without attribute N, as NSS does with CKA_WRAP_WITH_TRUSTED), `stored` (no secret key is made
- * for the session alone), `wrap N` (C_WrapKey answers with error N). Read at each call.
+ * A PKCS#11 module that injects faults which SoftHSM cannot produce. It forwards every call to SoftHSM, except as
+ * configured in the file named by FAULTS. The file is read on each call and has one fault per line:
+ *
+ *   slow MS     delays each signature
+ *   login MS    delays C_Login
+ *   end MS      delays C_Finalize
+ *   gone        the token is removed: there is no slot, and all sessions are closed
+ *   broken      object searches fail
+ *   lacks N     mechanism N (decimal) is unavailable
+ *   line N      each thread has its own connection and login, as with the p11-kit client; changing N breaks them
+ *               until that thread calls C_Finalize
+ *   full        no more sessions can be opened
+ *   protected   no read/write sessions can be opened
+ *   vague       an unusable key returns CKR_HOST_MEMORY, as in NSS
+ *   ignores N   secret keys are created without attribute N, as NSS does with CKA_WRAP_WITH_TRUSTED
+ *   stored      secret keys cannot be created as session objects
+ *   wrap N      C_WrapKey returns error N
  */
 #include <dlfcn.h>
 #include <stdio.h>
@@ -35,7 +44,7 @@ static long fault(const char *word, long wanted) {
   return found;
 }
 
-/* What a module does whose token was pulled out: it forgets sessions and logins. */
+/* Simulates token removal, which discards all sessions and logins. */
 static int gone(void) {
   CK_SLOT_ID slots[64];
   CK_ULONG count = 64;
@@ -127,7 +136,7 @@ static CK_RV WrapKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_O
   return rv ? rv : real->C_WrapKey(session, mechanism, by, key, out, outSize);
 }
 
-/* Calls that hang are still inside when the tests end: SoftHSM's own end under their feet would crash the process. */
+/* Skips SoftHSM's exit handlers, which would crash the process if calls are still blocked when the tests end. */
 static void leave(int status, void *unused) { _exit(status); }
 
 CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR list) {
