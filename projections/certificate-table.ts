@@ -30,32 +30,32 @@ class PackedTexts {
     const secondBytes = Buffer.byteLength(second);
     const lengths = [...fingerprints, ...others].map((text) => text.length);
     const numbers = [lengths.length, firstBytes * 2 + Number(isHex), secondBytes, ...lengths];
-    const place = this.#used;
+    const offset = this.#used;
     this.#used += numbers.length * NUMBER_BYTES + firstBytes + secondBytes;
     if (this.#used > this.#bytes.length) {
       const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
       grown.set(this.#bytes);
       this.#bytes = grown;
     }
-    let at = place;
+    let at = offset;
     for (const number of numbers) at = this.#bytes.writeUIntLE(number, at, NUMBER_BYTES);
     at += this.#bytes.write(first, at, isHex ? 'hex' : 'utf8');
     this.#bytes.write(second, at);
-    return place;
+    return offset;
   }
 
   /** The row's fingerprints, followed by its other strings. */
-  at(place: number): string[] {
-    const count = this.#number(place, 0);
-    const first = this.#number(place, 1);
-    const from = place + (3 + count) * NUMBER_BYTES;
+  at(offset: number): string[] {
+    const count = this.#number(offset, 0);
+    const first = this.#number(offset, 1);
+    const from = offset + (3 + count) * NUMBER_BYTES;
     const middle = from + (first >> 1);
     const all =
       this.#bytes.toString(first & 1 ? 'hex' : 'utf8', from, middle) +
-      this.#bytes.toString('utf8', middle, middle + this.#number(place, 2));
+      this.#bytes.toString('utf8', middle, middle + this.#number(offset, 2));
     const texts: string[] = [];
     for (let index = 0, begin = 0; index < count; index++) {
-      const end = begin + this.#number(place, 3 + index);
+      const end = begin + this.#number(offset, 3 + index);
       texts.push(all.slice(begin, end));
       begin = end;
     }
@@ -72,8 +72,8 @@ class PackedTexts {
     this.#used = saved.length;
   }
 
-  #number(place: number, index: number): number {
-    const at = place + index * NUMBER_BYTES;
+  #number(offset: number, index: number): number {
+    const at = offset + index * NUMBER_BYTES;
     return this.#bytes[at]! | (this.#bytes[at + 1]! << 8) | (this.#bytes[at + 2]! << 16);
   }
 }

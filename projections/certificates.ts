@@ -123,11 +123,11 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   /** The certificates for this address, in the order they became known, excluding those that are `isOnlyInDirectory`. */
   ofAddress(address: string): KnownCertificate[] {
-    return this.naming(address).filter((known) => !isOnlyInDirectory(known));
+    return this.withAddress(address).filter((known) => !isOnlyInDirectory(known));
   }
 
   /** Like `ofAddress`, but including those that are only in a directory. */
-  naming(address: string): KnownCertificate[] {
+  withAddress(address: string): KnownCertificate[] {
     const lower = address.toLowerCase();
     return this.#known(this.#byAddress.of(lower)).filter((known) => hasAddress(known, lower));
   }

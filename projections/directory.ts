@@ -231,8 +231,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   /** All email addresses of the user with this address, or just the address if it identifies no single user. */
   addressesOf(address: string): string[] {
     const name = this.nameOf(address);
-    const also = name === null ? [] : this.#entriesOf(entryKey(name)).flatMap((entry) => entry.also);
-    return [address, ...(name === null ? [] : [name]), ...also].filter(isAddress);
+    const aliases = name === null ? [] : this.#entriesOf(entryKey(name)).flatMap((entry) => entry.also);
+    return [address, ...(name === null ? [] : [name]), ...aliases].filter(isAddress);
   }
 
   /**

@@ -6,7 +6,7 @@ import {
   stampPolicyDecider,
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
-import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/admin/backup/backup-plan.ts';
+import { BACKUP_PLAN_STREAM, backupPlanDecider, targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
@@ -56,7 +56,7 @@ const SETTINGS: readonly Setting[] = [
       accessKeyId: target.accessKeyId,
       secretMark: markOf(target.secret),
     };
-    return { ...planned.plan, target: placeOf(target), ...access };
+    return { ...planned.plan, target: targetLocation(target), ...access };
   }),
   setting(OWNER_NOTICE_STREAM, ownerNoticeDecider, ({ wanted }) => ({ wanted })),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>

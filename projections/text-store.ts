@@ -8,7 +8,7 @@ import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 export interface TextStore {
   /** Stores unpadded base64url text and returns its handle. */
   put(text: string): number;
-  get(place: number): string;
+  get(handle: number): string;
   /** The state from which a later store can serve the same handles. Throws if the texts cannot be persisted. */
   save(): unknown;
   /** Replaces the contents with a saved state, or empties the store for null. Throws if the saved texts are gone. */
@@ -19,7 +19,7 @@ export function textsInMemory(): TextStore {
   let texts: string[] = [];
   return {
     put: (text) => texts.push(text) - 1,
-    get: (place) => texts[place]!,
+    get: (handle) => texts[handle]!,
     save: () => texts,
     restore(saved) {
       texts = [...((saved as readonly string[] | null) ?? [])];
@@ -40,9 +40,9 @@ export class StoredCertificate implements CertificateFacts {
   readonly publicKeySha256: string;
   readonly keyId: string | null;
   readonly #texts: TextStore;
-  readonly #place: number;
+  readonly #handle: number;
 
-  constructor(facts: Omit<CertificateFacts, 'der'>, texts: TextStore, place: number) {
+  constructor(facts: Omit<CertificateFacts, 'der'>, texts: TextStore, handle: number) {
     this.sha256 = facts.sha256;
     this.addresses = facts.addresses;
     this.subject = facts.subject;
@@ -54,11 +54,11 @@ export class StoredCertificate implements CertificateFacts {
     this.publicKeySha256 = facts.publicKeySha256;
     this.keyId = facts.keyId;
     this.#texts = texts;
-    this.#place = place;
+    this.#handle = handle;
   }
 
   get der(): Base64Url {
-    return this.#texts.get(this.#place);
+    return this.#texts.get(this.#handle);
   }
 }
 
@@ -68,16 +68,17 @@ export class StoredPartnerKey implements PartnerKeyFacts {
   readonly createdAt: number;
   readonly expiresAt: number | null;
   readonly usages: readonly ('sign' | 'encrypt')[];
+  /** The handle of its public key in the text store. */
   readonly place: number;
   readonly #texts: TextStore;
 
-  constructor(facts: Omit<PartnerKeyFacts, 'publicKey'>, texts: TextStore, place: number) {
+  constructor(facts: Omit<PartnerKeyFacts, 'publicKey'>, texts: TextStore, handle: number) {
     this.addresses = facts.addresses;
     this.userIds = facts.userIds;
     this.createdAt = facts.createdAt;
     this.expiresAt = facts.expiresAt;
     this.usages = facts.usages;
-    this.place = place;
+    this.place = handle;
     this.#texts = texts;
   }
 

@@ -140,9 +140,9 @@ export function alsoTrusted({ renewal }: Pick<RenewalState, 'renewal'>): SomeAut
 export function trustedOf(
   name: keyof NodeAuthorities,
   authorities: NodeAuthorities,
-  also: SomeAuthorities,
+  alsoTrusted: SomeAuthorities,
 ): readonly NodeAuthority[] {
-  const other = also[name];
+  const other = alsoTrusted[name];
   const trusted = other ? [authorities[name], other] : [authorities[name]];
   return trusted.sort((a, b) => a.series - b.series);
 }

@@ -29,9 +29,9 @@ export function withBodyNotice(
   octets: Octets,
   root: MimeEntity,
   notice: BodyNotice,
-  place: 'top' | 'bottom',
+  position: 'top' | 'bottom',
 ): Iterable<Uint8Array> | null {
-  const replaced = textsWithNotice(octets, root, notice, place);
+  const replaced = textsWithNotice(octets, root, notice, position);
   return replaced.length === 0 ? null : withReplaced(octets, root, replaced);
 }
 
@@ -39,19 +39,19 @@ export function textsWithNotice(
   octets: Octets,
   root: MimeEntity,
   notice: BodyNotice,
-  place: 'top' | 'bottom',
+  position: 'top' | 'bottom',
 ): Replacement[] {
   return firstTexts(octets, root).flatMap((part) => {
     const text = textOfPart(octets, part);
     if (text === null) return [];
     return [
-      replaceText(part, isHtml(part) ? inHtml(text, notice, place) : inPlain(text, notice.text, place)),
+      replaceText(part, isHtml(part) ? inHtml(text, notice, position) : inPlain(text, notice.text, position)),
     ];
   });
 }
 
-const inPlain = (text: string, notice: string, place: 'top' | 'bottom'): string =>
-  place === 'top' ? `${notice}\n\n${text}` : `${text.trimEnd()}\n\n${notice}\n`;
+const inPlain = (text: string, notice: string, position: 'top' | 'bottom'): string =>
+  position === 'top' ? `${notice}\n\n${text}` : `${text.trimEnd()}\n\n${notice}\n`;
 
 /** Inline `!important` styles take precedence over the message's own, so the message cannot hide the notice. */
 const NOTICE_STYLE = [
@@ -74,7 +74,7 @@ const NOTICE_STYLE = [
 
 const escaped = (text: string): string => text.replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
 
-function inHtml(html: string, { text, link }: BodyNotice, place: 'top' | 'bottom'): string {
+function inHtml(html: string, { text, link }: BodyNotice, position: 'top' | 'bottom'): string {
   const address = link === undefined ? '' : escaped(link);
   const lines = text
     .split('\n')
@@ -84,7 +84,7 @@ function inHtml(html: string, { text, link }: BodyNotice, place: 'top' | 'bottom
   const body = markup.search(/<body[\s>]/i);
   const start = body === -1 ? afterHead(markup) : endOfTag(markup, body, true) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
-  const at = place === 'top' ? start : closing === start ? end : closing;
+  const at = position === 'top' ? start : closing === start ? end : closing;
   return `${html.slice(0, at)}${box}${html.slice(at)}`;
 }
 

@@ -55,7 +55,7 @@ interface Scan {
   readonly budget: { bytes: number; wrappers: number };
 }
 
-interface Place {
+interface PartContext {
   readonly parent: MimeEntity | null;
   /** Inside a multipart/related: returns what its HTML refers to. */
   readonly references?: () => ReadonlySet<string>;
@@ -69,8 +69,8 @@ export function carriedFiles(octets: Octets, root: MimeEntity, ignored = NO_PART
   return filesOf({ octets, ignored, budget }, root, { parent: null });
 }
 
-function filesOf(scan: Scan, entity: MimeEntity, place: Place): AttachmentFacts[] {
-  if (scan.ignored.has(entity) || isProtocolPart(entity, place.parent)) return [];
+function filesOf(scan: Scan, entity: MimeEntity, context: PartContext): AttachmentFacts[] {
+  if (scan.ignored.has(entity) || isProtocolPart(entity, context.parent)) return [];
   const type = entity.contentType.value;
   const file = { name: shownName(entity), type };
   // A bounce may return a header without its body.
@@ -78,21 +78,21 @@ function filesOf(scan: Scan, entity: MimeEntity, place: Place): AttachmentFacts[
     entity.end - entity.bodyStart > BLANK_BYTES ? { ...file, isOpaque: true } : file;
   const ambiguous = isAmbiguous(scan.octets, entity) ? [opaque] : [];
   if (type.startsWith('multipart/') && entity.children.length > 0)
-    return [...ambiguous, ...filesOfParts(scan, entity, place)];
+    return [...ambiguous, ...filesOfParts(scan, entity, context)];
   if (ambiguous.length > 0 || OPAQUE_TYPE.test(type) || /\.hqx$/i.test(file.name)) return [opaque];
   if (isWinmail(entity)) return [{ ...opaque, isPackage: true }];
   if (isOutlookItemWithFiles(scan.octets, entity)) return [opaque];
   // AppleSingle holds the whole file; in AppleDouble the data is a part of its own (RFC 1740).
-  if (type === 'application/applefile' && place.parent?.contentType.value !== 'multipart/appledouble')
+  if (type === 'application/applefile' && context.parent?.contentType.value !== 'multipart/appledouble')
     return [opaque];
   if (isSmimeLayer(entity))
-    return filesOfSmime(scan, entity, place.parent === null ? [] : [file]) ?? [opaque];
+    return filesOfSmime(scan, entity, context.parent === null ? [] : [file]) ?? [opaque];
   if (/^message\/(?:rfc822|global)$/.test(type) || /\.eml$/i.test(file.name)) {
     const inner = filesOfMessage(scan, entity);
     return inner ? [file, ...inner.map((item) => ({ ...item, isInside: true }))] : [opaque];
   }
   const embedded = embeddedFiles(scan.octets, entity);
-  if (!isShownAsFile(entity, place)) return embedded;
+  if (!isShownAsFile(entity, context)) return embedded;
   const renamed = otherNames(entity, file.name).map((name) => ({ name, type, isInside: true }));
   const retyped = [file, ...renamed]
     .map(({ name }) => ({ name, type: documentType(name) ?? type, isInside: true }))
@@ -128,15 +128,15 @@ const isAmbiguous = (octets: Octets, entity: MimeEntity): boolean =>
     return fields.some(({ value }) => value !== fields[0]?.value);
   });
 
-function filesOfParts(scan: Scan, multipart: MimeEntity, { references }: Place): AttachmentFacts[] {
+function filesOfParts(scan: Scan, multipart: MimeEntity, { references }: PartContext): AttachmentFacts[] {
   let found: ReadonlySet<string> | undefined;
   const own = (): ReadonlySet<string> => {
     found ??= referencesIn(scan.octets, multipart);
     return found;
   };
   const inForce = references ?? (multipart.contentType.value === 'multipart/related' ? own : undefined);
-  const place = { parent: multipart, ...(inForce && { references: inForce }) };
-  return multipart.children.flatMap((child) => filesOf(scan, child, place));
+  const context = { parent: multipart, ...(inForce && { references: inForce }) };
+  return multipart.children.flatMap((child) => filesOf(scan, child, context));
 }
 
 /** The signature of a multipart/signed or the control part of a multipart/encrypted, in its place (RFC 1847). */
@@ -193,7 +193,7 @@ function filesOfDecoded(
 
 const BODY_TYPE = /^text\/(?:plain|html|enriched|calendar|rfc822-headers)$/;
 
-function isShownAsFile(entity: MimeEntity, { parent, references }: Place): boolean {
+function isShownAsFile(entity: MimeEntity, { parent, references }: PartContext): boolean {
   const type = entity.contentType.value;
   // RFC 2183 §2.8: an unknown disposition counts as `attachment`.
   if (!['', 'inline'].includes(dispositionOf(entity))) return true;

@@ -96,13 +96,13 @@ export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonl
 /** Returns non-overlapping ranges of the text, in order. */
 function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
   const { characters, starts, ends } = isMarkup ? visibleInHtml(text) : visibleInPlainText(text);
-  const { letters, places } = placedSkeleton(characters);
+  const { letters, offsets } = placedSkeleton(characters);
   const skeleton = letters.join('');
   const found: [number, number][] = [];
   for (const phrase of phrases) {
     for (let at = skeleton.indexOf(phrase); at !== -1; at = skeleton.indexOf(phrase, at + phrase.length)) {
-      const first = places[at] as number;
-      const last = places[at + phrase.length - 1] as number;
+      const first = offsets[at] as number;
+      const last = offsets[at + phrase.length - 1] as number;
       found.push([starts[first] as number, ends[last] as number]);
     }
   }

@@ -90,25 +90,25 @@ const ARMOUR_HEADERS_MAX = 5;
 
 /** The base64 lines of a text that consists of exactly one armoured message (RFC 9580 §6.2). */
 function* armouredLines(lines: Iterable<string>): Generator<string> {
-  let place: 'before' | 'headers' | 'data' | 'checksum' | 'after' = 'before';
+  let state: 'before' | 'headers' | 'data' | 'checksum' | 'after' = 'before';
   let headers = 0;
   for (const untrimmed of lines) {
     // HTML editors fill an empty line with a no-break space, here in UTF-8.
     const line = untrimmed.replaceAll('\xc2\xa0', ' ').trim();
     if (line === '') continue;
-    expectContent(place !== 'after');
-    if (place === 'before') {
+    expectContent(state !== 'after');
+    if (state === 'before') {
       expectContent(line === '-----BEGIN PGP MESSAGE-----');
-      place = 'headers';
-    } else if (line === '-----END PGP MESSAGE-----') place = 'after';
-    else if (place === 'headers' && ARMOUR_HEADER.test(line)) {
+      state = 'headers';
+    } else if (line === '-----END PGP MESSAGE-----') state = 'after';
+    else if (state === 'headers' && ARMOUR_HEADER.test(line)) {
       headers += 1;
       expectContent(headers <= ARMOUR_HEADERS_MAX);
     } else {
-      expectContent(place !== 'checksum');
-      place = /^=[A-Za-z0-9+/]{4}$/.test(line) ? 'checksum' : 'data';
-      if (place === 'data') yield line;
+      expectContent(state !== 'checksum');
+      state = /^=[A-Za-z0-9+/]{4}$/.test(line) ? 'checksum' : 'data';
+      if (state === 'data') yield line;
     }
   }
-  expectContent(place === 'after');
+  expectContent(state === 'after');
 }

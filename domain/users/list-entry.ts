@@ -77,6 +77,7 @@ export interface PackedEntries {
 
 interface PackedEntry {
   readonly name: string;
+  /** Aliases. */
   readonly also?: readonly string[];
   /** Pairs of indexes into `texts`: name, value, name, value. */
   readonly attributes?: readonly number[];

@@ -65,7 +65,7 @@ export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBac
   schemas: { BackupPlanSet: 1 },
 };
 
-export const placeOf = (target: BackupTarget): string =>
+export const targetLocation = (target: BackupTarget): string =>
   target.kind === 'folder' ? target.path : target.url;
 
 // Scheduling and retention.

@@ -17,7 +17,7 @@ interface Beginning {
 }
 
 /** What the restore test found in a backup. */
-export interface BackupProof {
+export interface RestoreTestResult {
   /** The log position up to which every event's hash, order and signature were verified. */
   readonly position: string;
   /** The number of files of queued and quarantined messages. */
@@ -28,7 +28,7 @@ export interface BackupProof {
 
 export type BackupEnd =
   /** Stored, fetched back and restored into a scratch folder. */
-  | ({ readonly outcome: 'tested'; readonly sizeBytes: number } & BackupProof)
+  | ({ readonly outcome: 'tested'; readonly sizeBytes: number } & RestoreTestResult)
   | { readonly outcome: 'test-failed'; readonly sizeBytes: number; readonly problem: string }
   | { readonly outcome: 'failed'; readonly problem: string }
   /** The gateway stopped during the backup. */

@@ -72,17 +72,17 @@ export const skeletonOf = (text: string): string => joinSkeleton(Array.from(text
 /** A skeleton and, for each of its letters, the index of the source character. */
 export interface PlacedSkeleton {
   readonly letters: readonly string[];
-  readonly places: readonly number[];
+  readonly offsets: readonly number[];
 }
 
 /** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
 export function placedSkeleton(characters: readonly string[]): PlacedSkeleton {
   let letters: string[] = [];
-  let places: number[] = [];
+  let offsets: number[] = [];
   for (const [index, character] of characters.entries()) {
     for (const letter of skeletonOfCharacter(character)) {
       letters.push(letter);
-      places.push(index);
+      offsets.push(index);
     }
   }
   for (const [first, second, joined] of [
@@ -91,16 +91,16 @@ export function placedSkeleton(characters: readonly string[]): PlacedSkeleton {
     ['aou', 'e', null],
   ] as const) {
     const kept: string[] = [];
-    const keptPlaces: number[] = [];
+    const keptOffsets: number[] = [];
     for (let at = 0; at < letters.length; at += 1) {
       const letter = letters[at] as string;
       const isPair = first.includes(letter) && letters[at + 1] === second;
       kept.push(isPair ? (joined ?? letter) : letter);
-      keptPlaces.push(places[at] as number);
+      keptOffsets.push(offsets[at] as number);
       if (isPair) at += 1;
     }
     letters = kept;
-    places = keptPlaces;
+    offsets = keptOffsets;
   }
-  return { letters, places };
+  return { letters, offsets };
 }

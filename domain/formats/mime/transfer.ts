@@ -38,14 +38,14 @@ export const isUuencode = (encoding: string): boolean => /^(?:x-)?uue(?:ncode)?$
 
 /** True if the body is one encoded file and nothing else, so that decoding drops no text. */
 function isOneUuencodedFile(body: Iterable<Uint8Array>): boolean {
-  let place: 'before' | 'data' | 'after' = 'before';
+  let state: 'before' | 'data' | 'after' = 'before';
   for (const line of linesOf(body)) {
     if (line.trim() === '') continue;
-    if (place === 'before' && /^begin +[0-7]{3,4} /.test(line)) place = 'data';
-    else if (place === 'data' && line.trimEnd() === 'end') place = 'after';
-    else if (place !== 'data' || !DATA.test(line)) return false;
+    if (state === 'before' && /^begin +[0-7]{3,4} /.test(line)) state = 'data';
+    else if (state === 'data' && line.trimEnd() === 'end') state = 'after';
+    else if (state !== 'data' || !DATA.test(line)) return false;
   }
-  return place === 'after';
+  return state === 'after';
 }
 
 function* decodeUuencode(body: Iterable<Uint8Array>): Generator<Uint8Array> {

@@ -6,27 +6,21 @@
  * read, it is left as it is. Signed or encrypted content is not unpacked.
  */
 import { Buffer } from 'node:buffer';
-import { parseAddressList } from '#domain/formats/address/address-list.ts';
-import { isWinmail } from '#domain/formats/mime/attachment.ts';
-import {
-  fieldsNamed,
-  firstValue,
-  type Header,
-  HeaderFieldRefused,
-  structuredField,
-} from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, replayed, windowOf } from '#domain/formats/mime/octets.ts';
-import { messageFields } from '#domain/formats/mime/split-header.ts';
+import { HeaderFieldRefused, fieldsNamed, firstValue, structuredField, type Header } from '#domain/formats/mime/header.ts';
+import { TnefError } from './byte-cursor.ts';
+import { alternative, mixed, partsOf, type Part, type PartSettings } from './outlook-parts.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { TnefError } from './byte-cursor.ts';
-import type { MailParticipants } from './meeting.ts';
-import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
-import type { OutlookMessage } from './outlook-message.ts';
-import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
-import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
 import { hasSameText, isBlankText, textBefore } from './same-text.ts';
+import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
+import { isWinmail } from '#domain/formats/mime/attachment.ts';
+import { joinOctets, replayed, type Octets, windowOf } from '#domain/formats/mime/octets.ts';
+import { messageFields } from '#domain/formats/mime/split-header.ts';
+import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { type MailParticipants } from './meeting.ts';
+import { type OutlookMessage } from './outlook-message.ts';
 
 /** The file is decoded in memory. This is twice the message size limit of most servers. */
 const TNEF_OCTETS_MAX = 50_000_000;
@@ -77,15 +71,15 @@ export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
 
 /** Null if the message has no `winmail.dat`. */
 export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSettings): UnpackedMail | null {
-  const places = placesIn(root, settings.insideSignatures ?? false);
-  if (places.length === 0) return null;
+  const tnefParts = findTnefParts(root, settings.insideSignatures ?? false);
+  if (tnefParts.length === 0) return null;
   const changes: Change[] = [];
   const notes: string[] = [];
   const kept: OutlookMessage[] = [];
   const budget = newTnefBudget();
   let hasUnread = false;
-  for (const [i, place] of places.entries()) {
-    const result = i < FILES_MAX ? unpackPlace(octets, place, settings, budget) : TOO_MANY;
+  for (const [i, tnefPart] of tnefParts.entries()) {
+    const result = i < FILES_MAX ? unpackTnefPart(octets, tnefPart, settings, budget) : TOO_MANY;
     notes.push(result.note);
     changes.push(...result.changes);
     hasUnread ||= result.changes.length === 0;
@@ -133,7 +127,7 @@ function rewritten(octets: Octets, changes: readonly Change[]): Octets {
   return joinOctets([...parts, windowOf(octets, at, octets.sizeBytes)]);
 }
 
-interface Place {
+interface TnefPart {
   readonly file: MimeEntity;
   /** The file is covered by a signature that may still be verified. */
   readonly isSigned: boolean;
@@ -143,26 +137,31 @@ interface Place {
   readonly mail: MimeEntity;
 }
 
-function placesIn(root: MimeEntity, insideSignatures: boolean): Place[] {
-  const places: Place[] = [];
-  const collect = (entity: MimeEntity, around: Omit<Place, 'file'>): void => {
+function findTnefParts(root: MimeEntity, insideSignatures: boolean): TnefPart[] {
+  const tnefParts: TnefPart[] = [];
+  const collect = (entity: MimeEntity, around: Omit<TnefPart, 'file'>): void => {
     const type = entity.contentType.value;
     if (type === 'multipart/encrypted') return;
-    if (isWinmail(entity)) places.push({ file: entity, ...around });
+    if (isWinmail(entity)) tnefParts.push({ file: entity, ...around });
     const isSigned = around.isSigned || (type === 'multipart/signed' && !insideSignatures);
     const isMessage = type.startsWith('message/');
     for (const child of entity.children)
       collect(child, { isSigned, parent: isMessage ? null : entity, mail: isMessage ? child : around.mail });
   };
   collect(root, { isSigned: false, parent: null, mail: root });
-  return places;
+  return tnefParts;
 }
 
-function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budget: TnefBudget): Unpacked {
-  if (place.isSigned) return leftUnchanged('it is part of signed content');
+function unpackTnefPart(
+  octets: Octets,
+  tnefPart: TnefPart,
+  settings: PartSettings,
+  budget: TnefBudget,
+): Unpacked {
+  if (tnefPart.isSigned) return leftUnchanged('it is part of signed content');
   try {
-    const message = readFile(octets, place.file, budget);
-    return planReplacement(octets, place, message, settings);
+    const message = readFile(octets, tnefPart.file, budget);
+    return planReplacement(octets, tnefPart, message, settings);
   } catch (error) {
     // A name or address that cannot be written to a header also counts as a defect of the file.
     if (error instanceof TnefError) return leftUnchanged(error.message);
@@ -188,11 +187,11 @@ function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): Outlook
 
 function planReplacement(
   octets: Octets,
-  place: Place,
+  tnefPart: TnefPart,
   message: OutlookMessage,
   settings: PartSettings,
 ): Unpacked {
-  const { file, parent, mail } = place;
+  const { file, parent, mail } = tnefPart;
   const participants = participantsOf(mail.header);
   const parts = partsOf(message, participants, settings);
   const text = parent?.contentType.value === 'multipart/mixed' ? textBefore(parent, file) : null;

@@ -88,15 +88,15 @@ function reachable(
     if (state.kind === 'found') return 'found';
     if (state.kind === 'character') characters.push(state);
     else if (state.kind === 'both') open.push(state.first, state.second);
-    else if (assertionHolds(state.place, before, after)) open.push(state.next);
+    else if (assertionHolds(state.assertion, before, after)) open.push(state.next);
   }
   return characters;
 }
 
-function assertionHolds(place: '^' | '$' | '\\b' | '\\B', before: Side, after: Side): boolean {
-  if (place === '^') return before === 'end';
-  if (place === '$') return after === 'end';
-  return ((before === 'word') !== (after === 'word')) === (place === '\\b');
+function assertionHolds(assertion: '^' | '$' | '\\b' | '\\B', before: Side, after: Side): boolean {
+  if (assertion === '^') return before === 'end';
+  if (assertion === '$') return after === 'end';
+  return ((before === 'word') !== (after === 'word')) === (assertion === '\\b');
 }
 
 // The compiler from a regular expression to an NFA. The expression must be valid in JavaScript with the flags `iu`,
@@ -108,7 +108,7 @@ function assertionHolds(place: '^' | '$' | '\\b' | '\\B', before: Side, after: S
 export type State =
   | { readonly kind: 'character'; readonly fits: (character: string) => boolean; next: number }
   | { readonly kind: 'both'; first: number; second: number }
-  | { readonly kind: 'here'; readonly place: '^' | '$' | '\\b' | '\\B'; next: number }
+  | { readonly kind: 'here'; readonly assertion: '^' | '$' | '\\b' | '\\B'; next: number }
   | { readonly kind: 'found' };
 
 export interface Program {
@@ -122,7 +122,7 @@ const GROUP = /\((?:\?:|\?<[^>=!][^>]*>)?/uy;
 /** An escape, a class, or any other character. */
 const ATOM =
   /\\(?:[pP]\{[^}]*\}|u\{[^}]*\}|u[\da-f]{4}(?:\\u[\da-f]{4})?|x[\da-f]{2}|c[a-z]|.)|\[(?:\\.|[^\]\\])*\]|[^\\[]/iuy;
-const PLACES: ReadonlySet<string> = new Set(['^', '$', '\\b', '\\B']);
+const ASSERTIONS: ReadonlySet<string> = new Set(['^', '$', '\\b', '\\B']);
 
 /** Builds a fragment that leads to the state `next`, and returns its first state. */
 type Fragment = (next: number) => number;
@@ -169,7 +169,7 @@ function compileProgram(source: string): Program | null {
     }
     const [atom] = take(ATOM) ?? [];
     if (atom === undefined) throw new TooLarge();
-    if (PLACES.has(atom)) return (next) => add({ kind: 'here', place: atom as '^', next });
+    if (ASSERTIONS.has(atom)) return (next) => add({ kind: 'here', assertion: atom as '^', next });
     const fits = characterMatcher(atom);
     return (next) => add({ kind: 'character', fits, next });
   }

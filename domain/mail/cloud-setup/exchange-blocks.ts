@@ -29,9 +29,9 @@ function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): stri
 }
 
 /** Creates the object, or updates it if it exists. A rule placed at the `end` is moved after any rules created since. */
-export function setObject(object: ExchangeObject, place?: number | 'end'): string[] {
+export function setObject(object: ExchangeObject, position?: number | 'end'): string[] {
   const { kind, settings, waits } = object;
-  const order: Settings = typeof place === 'number' ? { Priority: place } : {};
+  const order: Settings = typeof position === 'number' ? { Priority: position } : {};
   return [
     ...findObject(object),
     ...assigned('$settings', splatted({ ...settings, ...order })),
@@ -41,7 +41,7 @@ export function setObject(object: ExchangeObject, place?: number | 'end'): strin
       ]),
     ]),
     ...block(`elseif ($PSCmdlet.ShouldProcess($name, 'Set-${kind}'))`, [
-      `Set-${kind} -Identity $name @settings${place === 'end' ? ' -Priority $end' : ''} -ErrorAction Stop`,
+      `Set-${kind} -Identity $name @settings${position === 'end' ? ' -Priority $end' : ''} -ErrorAction Stop`,
     ]),
   ];
 }

@@ -61,7 +61,7 @@ export function exchangeScript(setup: ExchangeSetup): string {
     ['Remove options that are no longer selected', unwanted.flatMap(removeObject)],
     [
       'Rules that run before all others',
-      first.filter(isWanted).flatMap((rule, place) => setObject(rule, place)),
+      first.filter(isWanted).flatMap((rule, position) => setObject(rule, position)),
     ],
     [
       'Rules that run after all others',

@@ -4,7 +4,7 @@
  * docs/guides/cloud-mail.md explains each rule. Cmdlet reference:
  * learn.microsoft.com/powershell/module/exchangepowershell.
  */
-import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
+import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { PowerShellValue } from './powershell-value.ts';
 
 export interface ExchangeSetup {
@@ -130,7 +130,7 @@ export function rulesOf(setup: ExchangeSetup): Rules {
   };
   const out: Settings = {
     ...fromInside,
-    ExceptIfHeaderContainsMessageHeader: MARKS.outgoing,
+    ExceptIfHeaderContainsMessageHeader: CLOUD_HEADERS.outgoing,
     ExceptIfHeaderContainsWords: [words.outgoing],
     ExceptIfMessageTypeMatches: 'OOF',
     ...toGateway,
@@ -138,12 +138,12 @@ export function rulesOf(setup: ExchangeSetup): Rules {
   const into: Settings = {
     RecipientDomainIs: setup.domains,
     ExceptIfFromScope: 'InOrganization',
-    ExceptIfHeaderContainsMessageHeader: MARKS.incoming,
+    ExceptIfHeaderContainsMessageHeader: CLOUD_HEADERS.incoming,
     ExceptIfHeaderContainsWords: [words.incoming],
     ...toGateway,
   };
   const returned = (direction: 'outgoing' | 'incoming'): Settings => ({
-    HeaderContainsMessageHeader: MARKS[direction],
+    HeaderContainsMessageHeader: CLOUD_HEADERS[direction],
     HeaderContainsWords: [words[direction]],
   });
   const tested: Settings = { SubjectContainsWords: [testWord(setup)] };
@@ -153,14 +153,14 @@ export function rulesOf(setup: ExchangeSetup): Rules {
     first: [
       rule('returned out', 'Sends mail that the gateway has signed or encrypted without further changes.', {
         ...returned('outgoing'),
-        RemoveHeader: MARKS.outgoing,
+        RemoveHeader: CLOUD_HEADERS.outgoing,
         StopRuleProcessing: true,
       }),
       rule('test in', 'Routes incoming test messages to the gateway.', { ...into, ...tested }, throughCloud),
       rule('in', 'Routes incoming mail to the gateway.', into, { ...waits, ...throughCloud }),
       rule('returned in', 'Removes the marker header of the gateway from mail for your mailboxes.', {
         ...returned('incoming'),
-        RemoveHeader: MARKS.incoming,
+        RemoveHeader: CLOUD_HEADERS.incoming,
       }),
     ],
     last: [
@@ -172,7 +172,7 @@ export function rulesOf(setup: ExchangeSetup): Rules {
         {
           ...fromInside,
           MessageTypeMatches: 'Calendaring',
-          RemoveHeader: MARKS.outgoing,
+          RemoveHeader: CLOUD_HEADERS.outgoing,
           StopRuleProcessing: true,
         },
         { ...waits, wanted: choices.meetingsPass },

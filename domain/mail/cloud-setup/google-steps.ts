@@ -7,7 +7,7 @@
  * See: support.google.com/a/answer/2614757 (hosts), 1346934 (content compliance), 60730 (inbound gateway), 2956491
  * (SMTP relay).
  */
-import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
+import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type ExchangeSetup, testWord } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHost' | 'mx'> {
@@ -75,8 +75,8 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
         choose('Validate certificate hostname'),
       ],
     },
-    rule('outgoing', 'Outbound', MARKS.fromInside),
-    rule('incoming', 'Inbound', MARKS.fromOutside),
+    rule('outgoing', 'Outbound', CLOUD_HEADERS.fromInside),
+    rule('incoming', 'Inbound', CLOUD_HEADERS.fromOutside),
     {
       id: 'gateway',
       place: `${GMAIL} › Spam, Phishing and Malware › Inbound gateway`,

@@ -1,7 +1,7 @@
 /** Routing of messages that involve a cloud mail server. */
 
 /** Header fields exchanged between the gateway and a cloud mail server. Both sides remove them before delivery. */
-export const MARKS = {
+export const CLOUD_HEADERS = {
   /**
    * The gateway has processed this message. The value is a secret token for the cloud's rules, followed by the
    * gateway's loop mark.
@@ -14,7 +14,7 @@ export const MARKS = {
 } as const;
 
 /** `in/contoso` delivers to a mailbox on that server; `out/contoso` relays through it to the Internet. */
-export type CloudPlace = `${'in' | 'out'}/${string}`;
+export type CloudDestination = `${'in' | 'out'}/${string}`;
 
 export interface CloudRouting {
   /** The server that hosts each address's mailbox. */
@@ -24,7 +24,7 @@ export interface CloudRouting {
 }
 
 /** Null if the message does not go to a cloud mail server. */
-export function placeOf(address: string, routing: CloudRouting): CloudPlace | null {
+export function cloudDestinationOf(address: string, routing: CloudRouting): CloudDestination | null {
   const server = Object.hasOwn(routing.in, address) ? routing.in[address] : undefined;
   if (server !== undefined) return `in/${server}`;
   return routing.out === null ? null : `out/${routing.out}`;

@@ -10,7 +10,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { CloudPlace } from './cloud-routes.ts';
+import type { CloudDestination } from './cloud-routes.ts';
 
 const VALID_MS = 10 * DAY_MS; // Twice the usual retry period of mail servers.
 const MAC_CHARACTERS = 27; // 160 bits.
@@ -18,27 +18,32 @@ const MAC_CHARACTERS = 27; // 160 bits.
 /** An HMAC with a cluster key. */
 type Mac = (data: Uint8Array) => Promise<Uint8Array>;
 
-export async function makeMark(place: CloudPlace, header: Header, atMs: number, mac: Mac): Promise<string> {
+export async function makeLoopMark(
+  destination: CloudDestination,
+  header: Header,
+  atMs: number,
+  mac: Mac,
+): Promise<string> {
   const at = atMs.toString(36);
-  return `v1.${at}.${await macOf(place, header, at, mac)}`;
+  return `v1.${at}.${await macOf(destination, header, at, mac)}`;
 }
 
 export async function isMark(
   mark: string | undefined,
-  place: CloudPlace,
+  destination: CloudDestination,
   header: Header,
   nowMs: number,
   mac: Mac,
 ): Promise<boolean> {
   const [, at = '', given] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(mark ?? '') ?? [];
   if (given === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
-  return given === (await macOf(place, header, at, mac));
+  return given === (await macOf(destination, header, at, mac));
 }
 
-async function macOf(place: CloudPlace, header: Header, at: string, mac: Mac): Promise<string> {
+async function macOf(destination: CloudDestination, header: Header, at: string, mac: Mac): Promise<string> {
   const from = parseFrom(header.fields);
   const author = from.ok ? addressKey(from.address.text) : '';
-  const parts = ['cloud mark', place, at, firstValue(header, 'message-id') ?? '', author];
+  const parts = ['cloud mark', destination, at, firstValue(header, 'message-id') ?? '', author];
   const result = await mac(Buffer.from(JSON.stringify(parts)));
   return Buffer.from(result).toString('base64url').slice(0, MAC_CHARACTERS);
 }

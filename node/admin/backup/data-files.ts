@@ -17,7 +17,7 @@ export const MAIL_FILE = '.sgf';
 /** In the order in which messages move through them. */
 export const mailFolders = (layout: Layout): string[] => [
   layout.portalReady,
-  layout.webmailPosts,
+  layout.webmailSubmissions,
   layout.spoolHold,
   layout.spoolReady,
   layout.spoolHold,
@@ -30,7 +30,7 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
   const { root, ledger, web } = layout;
   return new Set([
     // Specific to the running processes or to this machine.
-    ...[join(root, 'run'), join(root, 'lost+found'), layout.owners, layout.unpacked, layout.restored],
+    ...[join(root, 'run'), join(root, 'lost+found'), layout.processLocks, layout.unpacked, layout.restored],
     ...[layout.sendFence, layout.receivePolicyUntil],
     layout.queueRequests,
     layout.levels,

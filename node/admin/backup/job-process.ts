@@ -12,7 +12,7 @@ import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
@@ -38,7 +38,7 @@ export type JobMessage =
   | { readonly kind: 'begun' }
   /** The whole backup has been written to standard output, which is now closed. */
   | { readonly kind: 'written' }
-  | { readonly kind: 'proved'; readonly proof: BackupProof }
+  | { readonly kind: 'proved'; readonly proof: RestoreTestResult }
   | { readonly kind: 'problem'; readonly problem: string };
 
 interface JobProcess {
@@ -58,7 +58,7 @@ export interface BackupJob {
   /** Finishes without an error only if the backup is complete. */
   written(): AsyncIterable<Uint8Array>;
   /** Restores the backup, as fetched from the store, into a scratch folder. */
-  test(stored: AsyncIterable<Uint8Array>): Promise<BackupProof>;
+  test(stored: AsyncIterable<Uint8Array>): Promise<RestoreTestResult>;
   /** Stops the process and removes the scratch folder. */
   end(): Promise<void>;
 }

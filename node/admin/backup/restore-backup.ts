@@ -7,7 +7,7 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { type Manifest, signerFingerprint } from '#node/admin/backup/format/manifest.ts';
 import { markRestored } from '#node/cluster/shadow/restored-spool.ts';
@@ -29,7 +29,8 @@ export interface RestoreRequest extends EncryptedBackup {
 export interface VerifiedBackup {
   readonly manifest: Manifest;
   readonly signer: string;
-  readonly proof: BackupProof;
+  /** What the restore test verified. The name is part of the JSON output of `sealgate restore`. */
+  readonly proof: RestoreTestResult;
   readonly isMember: boolean;
 }
 
@@ -84,13 +85,13 @@ export async function restoreBackup(
 }
 
 /** Takes the lock of `sealgate start` and holds it until this process exits. */
-function lockEmptyFolder({ root, owners, unpacked }: Layout): void {
+function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
   const inUse = new BackupError(
     `Sealgate is running on the data folder ${root}. Stop it, or specify an empty folder with --data.`,
   );
   if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUse;
   mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
-  const harmless = [basename(owners), basename(unpacked), 'lost+found'];
+  const harmless = [basename(processLocks), basename(unpacked), 'lost+found'];
   const [found] = readdirSync(root).filter((name) => !harmless.includes(name));
   if (found !== undefined) {
     throw new BackupError(

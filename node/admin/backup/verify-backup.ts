@@ -5,7 +5,7 @@
 import { createPublicKey, randomBytes, sign, verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
-import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
@@ -27,7 +27,7 @@ import { filesBelow, MAIL_FILE } from './data-files.ts';
 /** Only `keys` talks to the HSM. Here an HSM key is known by its id and never used. */
 const NO_HSM = new TokenKeys({} as never);
 
-export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
+export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<RestoreTestResult> {
   try {
     const { position } = manifest;
     const folders = [layout.spoolHold, layout.spoolReady, layout.queueReports, layout.queueReady];
@@ -39,7 +39,7 @@ export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<
   }
 }
 
-async function verifyLog(layout: Layout, manifest: Manifest): Promise<BackupProof['key']> {
+async function verifyLog(layout: Layout, manifest: Manifest): Promise<RestoreTestResult['key']> {
   const { clusterId, node, signer, publicKey } = loadIdentity(layout.ledger, 'absent');
   if (publicKey.toString('base64url') !== manifest.publicKey) throw new Error('its signing key is missing');
   const ring = new ClusterKeyRing(
@@ -60,13 +60,13 @@ async function verifyLog(layout: Layout, manifest: Manifest): Promise<BackupProo
 }
 
 /** Exercises the same chain as `keys`: node key, cluster key, data key, private key. */
-async function testKey(layout: Layout, log: LevelEventLog, node: string): Promise<BackupProof['key']> {
+async function testKey(layout: Layout, log: LevelEventLog, node: string): Promise<RestoreTestResult['key']> {
   if (!existsSync(nodeKeyFile(layout.keys))) throw new Error('its node key is missing');
   const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_HSM };
   const clusterKey = await ClusterKey.load(holder, false);
   if (clusterKey.storeKind === 'token') return 'in-hsm';
   const keys = new KeyCache(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
-  let found: BackupProof['key'] = 'none';
+  let found: RestoreTestResult['key'] = 'none';
   for await (const { stream, version } of log.read(1n)) {
     if (version !== 1 || !stream.startsWith(keyStream(''))) continue;
     const keyId = stream.slice(keyStream('').length);

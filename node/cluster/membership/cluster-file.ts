@@ -21,6 +21,7 @@ export const knownMember = z.strictObject({
   etcdPeer: z.string(),
 });
 
+/** An internal CA of the cluster. `series` is the version number of its key. */
 const nodeAuthority = z.strictObject({ series: z.number().int().positive(), certificate: z.string() });
 export const nodeAuthorities = z.strictObject({
   gateway: nodeAuthority,
@@ -33,6 +34,7 @@ export const someAuthorities = nodeAuthorities.partial();
 const clusterFileSchema = z.strictObject({
   format: z.literal(1),
   clusterId: z.uuid(),
+  /** Counts the etcd clusters that have ordered this log. Recovering from a lost majority increments it. */
   generation: z.number().int().positive(),
   node: z.string(),
   /** `external`: an etcd run by the operator (`cluster.external`), so no gateway votes. */

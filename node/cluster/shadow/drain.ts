@@ -137,8 +137,8 @@ export class Drain {
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
     if (this.#draining && unsettledMs > 0) await wait(unsettledMs);
-    const places = await messageLocations(this.#ports.layout);
-    const { line, queued, held } = places;
+    const locations = await messageLocations(this.#ports.layout);
+    const { line, queued, held } = locations;
     // A holder that has not been notified that a message is done would deliver it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
@@ -164,16 +164,16 @@ export class Drain {
 
   async #poll(): Promise<void> {
     const { layout, registry } = this.#ports;
-    const places = await messageLocations(layout);
+    const locations = await messageLocations(layout);
     if (!this.#ports.copiesOff()) this.#putOnHold();
-    const isEmpty = places.line.size + places.queued.size + places.held.size === 0;
+    const isEmpty = locations.line.size + locations.queued.size + locations.held.size === 0;
     if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
     const before = this.#idle;
-    this.#idle = idleMessages(layout, places);
+    this.#idle = idleMessages(layout, locations);
     const ready = [...this.#idle.intersection(before)];
     const byHolder = Object.groupBy(ready, (id) => registry.get(id)?.holder ?? '');
     const { '': uncopied = [], ...copied } = byHolder;
-    this.#waitsFor = this.#reason(uncopied.length, places);
+    this.#waitsFor = this.#reason(uncopied.length, locations);
     for (const [holder, ids = []] of Object.entries(copied))
       await this.#handOver(holder, ids.slice(0, BATCH_SIZE));
   }

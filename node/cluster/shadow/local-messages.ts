@@ -86,6 +86,6 @@ export function namesIn(folder: string): string[] {
 /** The path of the sealed message as it was accepted, or null if it is not here. */
 export function originalOf(layout: Layout, spoolId: string): string | null {
   const name = `${spoolId}${SPOOL_FILE_SUFFIX}`;
-  const places = [layout.spoolReady, layout.spoolKept].map((folder) => join(folder, name));
-  return places.find((path) => existsSync(path)) ?? null;
+  const paths = [layout.spoolReady, layout.spoolKept].map((folder) => join(folder, name));
+  return paths.find((path) => existsSync(path)) ?? null;
 }

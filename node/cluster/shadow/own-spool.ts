@@ -97,7 +97,7 @@ export class OwnSpool {
   }
 
   /** The epoch for naming new messages. */
-  namingEpoch(): number {
+  epochForNewIds(): number {
     return this.#state?.epoch ?? 0;
   }
 

@@ -11,6 +11,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const stateSchema = z.object({
   v: z.literal(1),
+  /** The spool epoch, which increases each time the spool is taken over or handed back. */
   epoch: z.number().int().nonnegative(),
   returning: z
     .object({

@@ -94,8 +94,8 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const publishPolicy = (): void => {
     const self = view()?.self;
     if (self === undefined) return;
-    const naming = { node: self, epoch: ownSpool.namingEpoch() };
-    const policy = { v: 1, ...naming, shadow: mode(), accepting: accepting() } as const;
+    const idPrefix = { node: self, epoch: ownSpool.epochForNewIds() };
+    const policy = { v: 1, ...idPrefix, shadow: mode(), accepting: accepting() } as const;
     if (JSON.stringify(policy) === lastPolicy) return;
     writeSpoolPolicy(layout.spoolPolicy, policy);
     lastPolicy = JSON.stringify(policy);

@@ -1,8 +1,8 @@
 /**
  * A gateway restored from a backup lacks the messages it accepted after the backup. Their copies look like those of
- * finished messages, so the comparison would discard them. Each other gateway therefore first takes over the copies
- * that the backup lacks. Until then it is left out of comparisons and gets no new copies, so everything it holds
- * predates the restore.
+ * finished messages, so the periodic comparison of spool and copies (reconcile.ts) would discard them. Each other
+ * gateway therefore first takes over the copies that the backup lacks. Until then it is left out of comparisons and
+ * gets no new copies, so everything it holds predates the restore.
  *
  * `shadow/restored.json` is written by the restore, and removed when all members are settled.
  */
@@ -39,7 +39,7 @@ export async function markRestored(layout: Layout): Promise<void> {
 export interface RestoredSpoolPorts {
   readonly layout: Layout;
   readonly view: () => ClusterView | null;
-  /** The copies that it holds for this gateway, of any epoch. */
+  /** The copies that it holds for this gateway, including those from before a takeover of its spool. */
   readonly queryHeld: (node: string) => Promise<readonly string[] | null>;
   readonly requestTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   readonly onSettled: () => void;

@@ -18,7 +18,7 @@ const EPOCH = 1;
 
 export interface SecondCopy {
   /** The node and epoch used in the ids of new messages. */
-  naming(): { readonly node: string; readonly epoch: number };
+  idPrefix(): { readonly node: string; readonly epoch: number };
   /** False while the gateway is leaving the cluster, and after it was removed. */
   accepting(): boolean;
   /** Startup check: `accepting` is up to date, and a message would get its copy if one is required. */
@@ -43,7 +43,7 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
   const possible = async (): Promise<boolean> =>
     policy.current()?.shadow !== 'require' || (await peer.call<boolean>('possible', null).catch(() => false));
   return {
-    naming: () => policy.current() ?? { node, epoch: EPOCH },
+    idPrefix: () => policy.current() ?? { node, epoch: EPOCH },
     accepting: () => policy.current()?.accepting ?? true,
     possible,
     async isReady() {

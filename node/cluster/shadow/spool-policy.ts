@@ -16,6 +16,7 @@ const policySchema = z.object({
   v: z.literal(1),
   /** The node id and epoch used in the ids of new messages. */
   node: z.string(),
+  /** The spool epoch, which increases each time the spool is taken over or handed back. */
   epoch: z.number().int().nonnegative(),
   /** Whether the 250 reply needs a second copy (`require`), tries for one (`prefer`), or does without. */
   shadow: z.enum(['require', 'prefer', 'off']),

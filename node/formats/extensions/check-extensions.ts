@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { settingPlace } from '#node/platform/config/start-problem.ts';
+import { settingLocation } from '#node/platform/config/start-problem.ts';
 
 const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));
 /** The check normally takes a tenth of a second. */
@@ -13,7 +13,7 @@ const TRIAL_MS = 20_000;
 /** Throws SettingsError, which names the line. */
 export function checkExtensions(settings: Settings): void {
   for (const [i, extension] of settings.extensions.entries()) {
-    const access = { read: [extension.file], write: [], folders: [], present: [] };
+    const access = { read: [extension.file], write: [], folders: [], mustExist: [] };
     const args = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];
     const { status, stderr, error } = spawnSync(process.execPath, args, {
       encoding: 'utf8',
@@ -23,6 +23,6 @@ export function checkExtensions(settings: Settings): void {
     });
     if (status === 0) continue;
     const reason = stderr.trim() || error?.message || 'the check process exited';
-    throw new SettingsError(`${settingPlace(settings, ['extensions', i])}: ${reason}`);
+    throw new SettingsError(`${settingLocation(settings, ['extensions', i])}: ${reason}`);
   }
 }

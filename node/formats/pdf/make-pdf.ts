@@ -42,7 +42,7 @@ const DRAWING_MS_MAX = 40_000;
 /** The drawing time spent so far on each message. */
 const drawnMs = new WeakMap<MimeEntity, number>();
 
-export interface TextPlace {
+export interface TextTarget {
   readonly flow: PageFlow;
   readonly context: LayoutContext;
   readonly width: number;
@@ -53,8 +53,8 @@ export interface TextPlace {
 }
 
 /** Returns false if the output was truncated. The first portion is always placed. */
-export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean {
-  const { flow, context, width, node, entity, clock = () => performance.now() } = place;
+export function placeBlocks(blocks: readonly Block[], target: TextTarget): boolean {
+  const { flow, context, width, node, entity, clock = () => performance.now() } = target;
   let startedMs = clock();
   let isFirst = true;
   for (const portion of portionsOf(blocks)) {
@@ -177,14 +177,14 @@ function placeMail(
   let isWhole = body.cutTexts.length === 0;
   if (printed !== null) {
     const { scale, belowHeading } = printed;
-    const place = { document, file, format, node, scale, firstY: belowHeading ? document.flow.y : null };
-    isWhole = importPages(printed.pages, place) && isWhole;
+    const target = { document, file, format, node, scale, firstY: belowHeading ? document.flow.y : null };
+    isWhole = importPages(printed.pages, target) && isWhole;
     if (body.blocks.length > 0 || !isWhole) document.flow.startPage();
   }
   const isEmpty = body.blocks.length === 0 && printed === null;
   const blocks = isEmpty ? [remark(labels.emptyMessage)] : body.blocks;
-  const place = { flow: document.flow, context, width: contentWidth(format), node, entity };
-  isWhole = placeBlocks(blocks, place) && isWhole;
+  const target = { flow: document.flow, context, width: contentWidth(format), node, entity };
+  isWhole = placeBlocks(blocks, target) && isWhole;
   if (!isWhole) document.flow.place(context.layOut([remark(labels.cutMessage)], contentWidth(format), node));
   const children = document.flow.painters
     .slice(first)

@@ -64,7 +64,7 @@ function resolverLink(root: string): string | null {
 export async function planChange(
   root: string,
   change: NetworkChange,
-): Promise<{ forth: NetworkPlan; back: NetworkPlan }> {
+): Promise<{ forward: NetworkPlan; back: NetworkPlan }> {
   const { interfaces } = await readNetwork(root);
   const links = change.interfaces ?? [];
   for (const link of links) validateLink(link, interfaces);
@@ -97,7 +97,7 @@ export async function planChange(
   });
   const names = links.map(({ name }) => name);
   return {
-    forth: { files, hostname: change.hostname ?? null, services, links: names },
+    forward: { files, hostname: change.hostname ?? null, services, links: names },
     back: {
       files: Object.fromEntries(Object.keys(files).map((path) => [path, readCurrent(path)])),
       hostname: change.hostname ? hostname() : null,

@@ -53,14 +53,14 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state'> {
     return this.#serialise(async () => {
       if (this.#state.open)
         throw new NetworkRefusal('Another change is awaiting confirmation. Keep it or revert it first.');
-      const { forth, back } = await planChange(this.#root, change);
+      const { forward, back } = await planChange(this.#root, change);
       this.#save({ ...this.#state, open: { id, change, back } });
       this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
       this.#untilMs = performance.now() + seconds * 1000;
       this.#schedule(RESPONSE_GRACE_MS, async () => {
         try {
-          await applyPlan(this.#root, forth);
+          await applyPlan(this.#root, forward);
           await waitUntilApplied(this.#root, change);
         } catch (error) {
           return this.#undo('failed', (error as Error).message);

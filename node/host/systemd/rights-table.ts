@@ -70,7 +70,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Principal, ...Principal[]]>
 export const runFolderOf = ({ ledgerSocket }: Layout): string => dirname(ledgerSocket);
 
 /** Each socket is in a folder of its own, so that no other process can replace it. The path in the layout is a link to it. */
-export function socketPlaces(
+export function socketLocations(
   layout: Layout,
 ): { path: string; folder: string; users: readonly [Principal, ...Principal[]] }[] {
   return (Object.keys(SOCKETS) as SocketName[]).map((name) => {
@@ -88,12 +88,12 @@ function commonRights(layout: Layout): FolderRights[] {
   const { root } = layout;
   return [
     { path: root, write: [], guests: ['start'], pass: ALL_PROCESSES, shown: /^syslog-problem$/ },
-    { path: layout.owners, write: [], guests: ALL_PROCESSES, read: ALL_PROCESSES },
+    { path: layout.processLocks, write: [], guests: ALL_PROCESSES, read: ALL_PROCESSES },
     { path: layout.levels, write: ['web'], read: ALL_PROCESSES },
     { path: layout.trace, write: [], guests: ['receive', 'protect', 'send', 'web'], read: ['web', 'peer'] },
     { path: runFolderOf(layout), write: [], pass: ALL_PROCESSES, isLeftOut: true },
     // `web` probes every socket. Without the token it can do no more than connect.
-    ...socketPlaces(layout).map(({ folder, users: [server, ...callers] }): FolderRights => {
+    ...socketLocations(layout).map(({ folder, users: [server, ...callers] }): FolderRights => {
       return { path: folder, write: [server], use: callers, pass: [...callers, 'web'], isLeftOut: true };
     }),
     { path: join(root, 'cache'), write: [], pass: ALL_PROCESSES, isLeftOut: true },
@@ -178,13 +178,15 @@ function spoolRights(layout: Layout): FolderRights[] {
 
 function queueRights(layout: Layout): FolderRights[] {
   const write: readonly Principal[] = ['protect', 'send', 'peer', 'web'];
-  const { queueIncoming, queueReady, queueSpare, queueReports, queueCommands, webmailPosts } = layout;
+  const { queueIncoming, queueReady, queueSpare, queueReports, queueCommands, webmailSubmissions } = layout;
   return [
     { path: dirname(queueReady), write: ['protect', 'send'], read: ['web'], pass: ['receive', 'peer'] },
-    ...[queueIncoming, queueReady, queueSpare, queueReports, queueCommands, webmailPosts].map((path) => ({
-      path,
-      write,
-    })),
+    ...[queueIncoming, queueReady, queueSpare, queueReports, queueCommands, webmailSubmissions].map(
+      (path) => ({
+        path,
+        write,
+      }),
+    ),
     { path: layout.queueState, write: ['send', 'protect'], read: ['peer', 'web'] },
     { path: layout.queueRequests, write: ['send', 'receive'] },
   ];

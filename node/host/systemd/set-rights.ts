@@ -18,7 +18,7 @@ import {
   folderRights,
   type Principal,
   runFolderOf,
-  socketPlaces,
+  socketLocations,
   TLS_SERVERS,
 } from './rights-table.ts';
 import { RightsError, setfacl } from './setfacl.ts';
@@ -32,8 +32,8 @@ export function setRights(layout: Layout, users: Users): void {
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
   // Leftovers of a backup verification that was interrupted by a power failure.
   for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
-  for (const entry of readdirSync(layout.owners, { withFileTypes: true }))
-    if (!entry.isFile()) rmSync(join(layout.owners, entry.name), { recursive: true });
+  for (const entry of readdirSync(layout.processLocks, { withFileTypes: true }))
+    if (!entry.isFile()) rmSync(join(layout.processLocks, entry.name), { recursive: true });
   linkSockets(layout);
   const folders = rows.map((row) => folderAcl(row, users)).join('');
   setfacl(['--restore=-'], folders);
@@ -86,7 +86,7 @@ function ensureFolder(path: string): void {
 }
 
 function linkSockets(layout: Layout): void {
-  for (const { path, folder } of socketPlaces(layout)) {
+  for (const { path, folder } of socketLocations(layout)) {
     if (dirname(path) === folder) continue;
     for (const link of [path, tokenFileOf(path)]) {
       if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink()) continue;

@@ -55,13 +55,13 @@ type ArcSet = readonly (HeaderField | null)[];
 function setsOf(header: Header): { sets: readonly ArcSet[]; isComplete: boolean } {
   const sets: (HeaderField | null)[][] = [];
   let isComplete = true;
-  for (const [place, key] of SET.entries()) {
+  for (const [index, key] of SET.entries()) {
     for (const field of fieldsNamed(header, key)) {
       const instance = Number(/(?:^|;)\s*i\s*=\s*(\d{1,2})\s*(?:;|$)/.exec(field.value)?.[1] ?? 0);
       while (sets.length < Math.min(instance, SETS_MAX)) sets.push([null, null, null]);
       const set = sets[instance - 1];
-      if (!set || set[place]) isComplete = false;
-      else set[place] = field;
+      if (!set || set[index]) isComplete = false;
+      else set[index] = field;
     }
   }
   return { sets, isComplete: isComplete && sets.flat().every((field) => field !== null) };

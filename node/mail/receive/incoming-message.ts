@@ -12,14 +12,14 @@ import type { Envelope, SessionFacts, SpoolHeader } from '#domain/formats/smtp/e
 import type { IncomingMail } from '#node/storage/spool/incoming-mail.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import { type CloudConnection, proveCloudMail } from './cloud/cloud-proof.ts';
+import { type CloudConnection, identifyCloudTenant } from './cloud/identify-tenant.ts';
 import type { ReceiveContext } from './context.ts';
 import type { MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { HeaderEnd, makeFields, readHeader } from './trace-fields.ts';
 
 const OWN_FIELDS_MAX = 4; // Received, Message-ID, Date, From.
-const CLOUD_SLACK_BYTES = 600; // A server name and two marks.
+const CLOUD_SLACK_BYTES = 600; // The cloud server's name and two loop-detection tokens.
 const HEADER_SLACK_BYTES = 256; // The digits of the size and a generated Message-ID.
 
 /** Inspects the header, including its last line ending, before the message is stored. Returning a reply rejects the message. */
@@ -50,7 +50,7 @@ export class IncomingMessage implements MessageSink {
   constructor(context: ReceiveContext, transaction: ClosedTransaction) {
     this.#context = context;
     this.#transaction = transaction;
-    const { node, epoch } = context.secondCopy.naming();
+    const { node, epoch } = context.secondCopy.idPrefix();
     this.spoolId = newSpoolId(node, epoch, transaction.session.receivedAtMs);
     const draft = this.#header(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
     const headerBytes = Buffer.byteLength(JSON.stringify(draft)) + HEADER_SLACK_BYTES + this.spoolId.length;
@@ -73,9 +73,9 @@ export class IncomingMessage implements MessageSink {
     return this.#rejection !== null;
   }
 
-  /** False if another gateway may have taken over the messages with this node name and epoch. */
+  /** False if another gateway may have taken over this message. Each takeover increments the epoch in new spool ids. */
   get isCurrent(): boolean {
-    const { node, epoch } = this.#context.secondCopy.naming();
+    const { node, epoch } = this.#context.secondCopy.idPrefix();
     return this.spoolId.startsWith(`${node}.${epoch}.`);
   }
 
@@ -141,21 +141,21 @@ export class IncomingMessage implements MessageSink {
       const { hasBareLineEnd, hasNul } = inspect([head.subarray(0, end)]);
       if (hasBareLineEnd || hasNul) return this.refuse(REPLIES.bareLineEnds);
     }
-    const proven = this.#proveCloud(head, end);
-    if (proven === null) return undefined;
+    const storedHead = this.#identifyTenant(head, end);
+    if (storedHead === null) return undefined;
     const { envelope, session } = this.#transaction;
     const result = makeFields(facts, settings.hostname, this.spoolId, envelope, session);
     this.#messageIdMade = result.messageIdMade;
     this.#head = null;
     this.#mail.push(result.bytes);
-    return this.#mail.push(proven);
+    return this.#mail.push(storedHead);
   }
 
   /** Returns the start of the message as it is to be stored, or null if it was rejected. */
-  #proveCloud(head: Buffer, end: number): Buffer | null {
+  #identifyTenant(head: Buffer, end: number): Buffer | null {
     const { cloud, session, envelope } = this.#transaction;
     if (!cloud) return head;
-    const { origin, header, isLoop } = proveCloudMail(
+    const { origin, header, isLoop } = identifyCloudTenant(
       head.subarray(0, end),
       cloud.connection,
       this.#context.settings.hostname,

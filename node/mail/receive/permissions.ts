@@ -15,7 +15,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
     read: [
       layout.spoolPublicKey,
       layout.receivePolicy,
-      layout.receivePolicyUntil,
+      layout.receivePolicyUntil, // When the published policy files expire.
       layout.receiveDevices,
       layout.receiveConnectionRules,
       layout.receiveCloud,
@@ -25,15 +25,15 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       settings.receive.tlsCertificate,
       settings.receive.tlsKey,
     ],
-    write: [join(layout.trace, 'receive.*'), join(layout.owners, 'receive.*')],
+    write: [join(layout.trace, 'receive.*'), join(layout.processLocks, 'receive.*')],
     folders: [
       layout.spoolIncoming,
       layout.spoolReady,
-      layout.spoolSpare,
+      layout.spoolSpare, // Files of finished messages, kept for reuse.
       layout.queueRequests, // Only for requesting a queue flush.
       ...(makesOwnKey(settings) ? [layout.receiveTls] : []),
     ],
-    present: [layout.trace, layout.owners, dirname(layout.spoolPublicKey)],
+    mustExist: [layout.trace, layout.processLocks, dirname(layout.spoolPublicKey)],
   });
 }
 

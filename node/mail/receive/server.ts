@@ -94,7 +94,7 @@ export class ReceiveServer extends SMTPServer {
     this.#isAllowed = listener.peers.length === 0 ? () => true : peersIn(listener.peers);
     this.on('error', (error) => {
       context.log.debug({ error: error.message }, 'session error');
-      if (listener.forDevices) recordTlsFailure(error, context.deviceAccess.marks);
+      if (listener.forDevices) recordTlsFailure(error, context.deviceAccess.activity);
     });
   }
 

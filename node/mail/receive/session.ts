@@ -522,8 +522,8 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #recordRejection(device: Pick<RegisteredDevice, 'name'> | null, why: RejectionReason, detail = ''): void {
-    const { marks } = this.#context.deviceAccess;
-    marks.refused({ peer: this.remoteAddress, device: device?.name ?? null, why, detail });
+    const { activity } = this.#context.deviceAccess;
+    activity.refused({ peer: this.remoteAddress, device: device?.name ?? null, why, detail });
   }
 
   #checkDevice(command: Buffer, device: RegisteredDevice | null): Reply | null {
@@ -559,7 +559,7 @@ export class ReceiveSession extends SMTPConnection {
         return REPLIES.notYourSender;
       }
       this.#context.deviceAccess.mails.add(device.name, Date.now());
-      this.#context.deviceAccess.marks.submitted(device.name, this.remoteAddress, by);
+      this.#context.deviceAccess.activity.submitted(device.name, this.remoteAddress, by);
       return null;
     };
   }

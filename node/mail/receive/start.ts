@@ -67,7 +67,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const copies = shutdown.add(secondCopy(layout, settings.node, log));
   shutdown.add(spool); // Closed before `copies`, which its last commits need.
   const deviceAccess = openDeviceAccess(layout, log);
-  shutdown.add(deviceAccess.marks);
+  shutdown.add(deviceAccess.activity);
   const policy = openPolicyFile(layout, settings, log);
   const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
   const verifier = shutdown.add(recipientVerifier(settings, cloudPeers, log));

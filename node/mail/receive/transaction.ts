@@ -1,7 +1,7 @@
 /** The envelope of one SMTP transaction: MAIL FROM and RCPT TO, their limits, and the trace record of its outcome. */
 import { isUtf8 } from 'node:buffer';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { type CloudConnection, recogniseCloud } from './cloud/cloud-proof.ts';
+import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
 import type { ReceiveContext } from './context.ts';
 import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming-message.ts';
 import { type Offer, parseMail, parseRecipient, type Sender } from './mail-command.ts';

@@ -10,7 +10,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
-import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
+import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
 import { MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
@@ -137,7 +137,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 
 /** The field by which the customer's rules, and the gateway itself, recognise a message that has already been processed. */
 function markerField({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
-  const field = direction === 'in' ? MARKS.incoming : MARKS.outgoing;
+  const field = direction === 'in' ? CLOUD_HEADERS.incoming : CLOUD_HEADERS.outgoing;
   const mark = cloud?.marks[`${direction}/${name}`];
   return Buffer.from(`${field}: ${[...words[direction], ...(mark ? [mark] : [])].join('\r\n ')}\r\n`);
 }

@@ -28,7 +28,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queuePublicKey,
       `${layout.queuePublicKey}.tmp`,
       join(layout.trace, 'send.*'),
-      join(layout.owners, 'send.*'),
+      join(layout.processLocks, 'send.*'),
     ],
     folders: [
       layout.send,
@@ -39,9 +39,9 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queueState,
       layout.queueCommands,
       layout.queueRequests,
-      layout.webmailPosts,
+      layout.webmailSubmissions,
       dirname(layout.sendHeartbeatSocket),
     ],
-    present: [layout.trace, layout.owners],
+    mustExist: [layout.trace, layout.processLocks],
   });
 }

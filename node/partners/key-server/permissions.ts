@@ -18,8 +18,8 @@ export function publishPermissions(settings: Settings, layout: Layout): string[]
       settings.publish?.tlsCertificate,
       settings.publish?.tlsKey,
     ],
-    write: [join(layout.owners, 'publish.*')],
+    write: [join(layout.processLocks, 'publish.*')],
     folders: makesOwnKey(settings) ? [layout.publishTls] : [],
-    present: [layout.owners, dirname(layout.publishSocket)],
+    mustExist: [layout.processLocks, dirname(layout.publishSocket)],
   });
 }

@@ -24,7 +24,7 @@ export interface MessengerOrder {
 export type HandOver = { readonly kind: 'done' } | { readonly kind: 'failed'; readonly detail: string };
 
 export async function handOver(
-  ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signOrder'> },
+  ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signMessengerOrder'> },
   url: string,
   request: MessengerOrder,
   nowMs: number,
@@ -33,7 +33,7 @@ export async function handOver(
   const body = Buffer.from(JSON.stringify({ v: 1, order, ...rest }), 'utf8');
   const timestamp = String(Math.floor(nowMs / 1000));
   const data = Buffer.concat([Buffer.from(`${timestamp}.${order}.`, 'utf8'), body]);
-  const { signature } = await ports.keys.signOrder({ data });
+  const { signature } = await ports.keys.signMessengerOrder({ data });
   const result = await ports.fetch.post({
     url,
     redirects: 'moved-same-origin', // The body contains a password.

@@ -25,7 +25,7 @@ import {
 } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeysPort, SecretPlace } from '#node/pki/keys/port.ts';
+import type { KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import {
   appendWithRetry,
@@ -49,13 +49,13 @@ export interface PairName {
 }
 
 /** Where `keys` finds a password in the event log. */
-export interface PasswordPlace {
+export interface PasswordRef {
   readonly stream: string;
   readonly password: PdfPassword;
 }
 
 export type EnsureResult =
-  | ({ readonly kind: 'done' } & PasswordPlace)
+  | ({ readonly kind: 'done' } & PasswordRef)
   | { readonly kind: 'refused'; readonly refusal: PdfPairRefusal };
 
 export type SetResult =
@@ -78,7 +78,7 @@ export async function ensurePassword(
     type: 'MakePdfPassword',
     origin: 'made',
     spoolId,
-    seal: (subject, place) => ports.keys.makePdfPassword({ form, bits, subject, place }),
+    seal: (subject, eventRef) => ports.keys.makePdfPassword({ form, bits, subject, eventRef }),
     isDone: (state) => currentPassword(state, meta.atMs) !== null,
   };
   const { state, refusal } = await record(ports, policy, pair, sealing, meta);
@@ -110,7 +110,7 @@ export async function setPassword(
     type: 'SetPdfPassword',
     origin,
     spoolId,
-    seal: (subject, place) => ports.keys.sealPdfPassword({ password, subject, place }),
+    seal: (subject, eventRef) => ports.keys.sealPdfPassword({ password, subject, eventRef }),
     isDone: (state, appended) =>
       appended ||
       (spoolId !== '' && state.passwords.some((p) => p.spoolId === spoolId && p.origin === origin)),
@@ -123,7 +123,7 @@ interface Sealing {
   readonly type: 'MakePdfPassword' | 'SetPdfPassword';
   readonly origin: PdfPasswordOrigin;
   readonly spoolId: string;
-  seal(subject: string, place: SecretPlace): Promise<SealedSecret>;
+  seal(subject: string, eventRef: SecretEventRef): Promise<SealedSecret>;
   isDone(state: PdfPair, appended: boolean): boolean;
 }
 
@@ -145,8 +145,8 @@ async function record(
     const stored = await ports.ledger.readStream(stream);
     const state = foldStream(pdfPairDecider, stored);
     if (isDone(state, appended)) return { state, refusal: null };
-    const place = { stream, version: stored.length + 1, kind: PDF_PASSWORD_EVENT };
-    const secret = recordSecret(await seal(`partner/${recipient}`, place));
+    const eventRef = { stream, version: stored.length + 1, kind: PDF_PASSWORD_EVENT };
+    const secret = recordSecret(await seal(`partner/${recipient}`, eventRef));
     const facts = { sender, recipient, origin, secret, expiresAt, spoolId, at: meta.atMs };
     const command: PdfPairCommand = { type, ...facts };
     const decision = pdfPairDecider.decide(command, state);

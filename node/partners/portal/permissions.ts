@@ -16,8 +16,8 @@ export function portalPermissions(settings: Settings, layout: Layout): string[] 
       settings.portal?.tlsCertificate,
       settings.portal?.tlsKey,
     ],
-    write: [join(layout.owners, 'portal.*')],
+    write: [join(layout.processLocks, 'portal.*')],
     folders: [layout.portalIncoming, layout.portalReady, layout.portalSpare],
-    present: [layout.owners, dirname(layout.spoolPublicKey), dirname(layout.portalSocket)],
+    mustExist: [layout.processLocks, dirname(layout.spoolPublicKey), dirname(layout.portalSocket)],
   });
 }

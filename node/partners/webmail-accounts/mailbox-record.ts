@@ -16,13 +16,17 @@ export const partnerLanguageOf = (
 ): Language => language ?? people.domainOf(sender)?.settings.language ?? 'en';
 
 export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
-  const { status, name, publicKey, password, lock, chosenAt, untold, version, secondRemoved } = account;
+  const { status, name, publicKey, version } = account;
+  const { password: passwordVersion, untold: unpublishedVersion, lock: encryptedPrivateKey } = account;
+  const { secondRemoved: twoFactorRemovedVersion } = account;
   const isClosed = status === 'closed';
+  const hasOwnPassword = account.chosenAt !== null;
   return {
     ...{ v: 1, mailbox: name, publicKey, language, isClosed, changes: version },
-    series: isClosed ? (untold ?? version) : password,
-    lock: isClosed || chosenAt !== null ? null : lock,
-    ...(secondRemoved > 0 && { secondRemoved }),
+    // A higher `series` invalidates the password that the server has.
+    series: isClosed ? (unpublishedVersion ?? version) : passwordVersion,
+    lock: isClosed || hasOwnPassword ? null : encryptedPrivateKey,
+    ...(twoFactorRemovedVersion > 0 && { secondRemoved: twoFactorRemovedVersion }),
   };
 }
 

@@ -43,8 +43,8 @@ export function openAccount(
   const stream = webmailAccountStream(address);
   return record(ledger, stream, meta, 'again', async (account, version) => {
     if (account.status === 'open') return null;
-    const place = { stream, version, kind: ACCOUNT_OPENED };
-    const created = await keys.openWebmailAccount({ address, form, bits, place });
+    const eventRef = { stream, version, kind: ACCOUNT_OPENED };
+    const created = await keys.openWebmailAccount({ address, form, bits, eventRef });
     const { name, lock } = created;
     return {
       type: 'OpenWebmailAccount',
@@ -84,8 +84,8 @@ export async function resetPassword(
     else if (status === 'open' && reopen) refusal = 'already-open';
     if (refusal !== null) return null;
     // The reopening event comes first.
-    const place = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
-    const created = await keys.resetWebmailPassword({ stream, opened, form, bits, place });
+    const eventRef = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
+    const created = await keys.resetWebmailPassword({ stream, opened, form, bits, eventRef });
     return {
       type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
       ...rest,

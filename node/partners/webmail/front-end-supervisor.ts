@@ -38,7 +38,7 @@ export async function superviseFrontEnd(
   cluster.setupPrimary({
     exec: PROGRAM,
     args: [],
-    execArgv: permissionArguments(settings, { ...sockets, folders: [], present: [layout.webmailSessions] }),
+    execArgv: permissionArguments(settings, { ...sockets, folders: [], mustExist: [layout.webmailSessions] }),
   });
   const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
   const env = {

@@ -18,7 +18,7 @@ export const neverRead = (mailbox: string, { name, about }: ItemRow, atMs: numbe
 });
 
 /** `folder` holds temporary files and must be on the outbox's file system. */
-export function noteWriter(folder: string, posts: Outbox, shared: () => SharedSettings | null): WriteNote {
+export function noteWriter(folder: string, outbox: Outbox, shared: () => SharedSettings | null): WriteNote {
   return (note) => {
     const key = shared()?.spoolKey;
     if (key === undefined) return; // Without a gateway there are no mailboxes.
@@ -26,6 +26,6 @@ export function noteWriter(folder: string, posts: Outbox, shared: () => SharedSe
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
     const draft = join(folder, randomBytes(16).toString('hex'));
     writeSynced(draft, sealed);
-    posts.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, draft);
+    outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, draft);
   };
 }

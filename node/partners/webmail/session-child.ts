@@ -47,7 +47,7 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     read: [],
     write: [],
     folders: [sessionFolder, written],
-    present: [],
+    mustExist: [],
   });
   const child = spawn(process.execPath, [...HEAP, ...permissions, PROGRAM], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],

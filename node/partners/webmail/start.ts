@@ -40,14 +40,14 @@ export const start: StartProcess = async (processContext) => {
     console.log(`Demo mode, reachable from this machine only: http://${webmail.address}:${webmail.port}/`);
   const folder = layout.webmail;
   const store = await openStore(folder, webmail.freeBytesMin);
-  const posts = openOutbox(join(folder, 'posts'));
+  const outbox = openOutbox(join(folder, 'posts'));
   const pairing = openPairing(folder, Date.now);
   const identity = await ownIdentity(folder, settings.hostname, Date.now());
   const sharedPath = join(folder, 'settings.json');
   const known = readTextIfExists(sharedPath);
   let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
   const scratch = join(folder, 'incoming');
-  const writeNote = noteWriter(scratch, posts, () => shared);
+  const writeNote = noteWriter(scratch, outbox, () => shared);
   store.onUnreadable = (mailbox, message) => writeNote(neverRead(mailbox, message, Date.now()));
   const time = gatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
@@ -56,13 +56,13 @@ export const start: StartProcess = async (processContext) => {
   let current = certificate.first;
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
   let gatewayAtMs = Number.NEGATIVE_INFINITY;
-  const list: typeof posts.list = () => {
+  const list: typeof outbox.list = () => {
     gatewayAtMs = performance.now(); // Called on every poll by a gateway.
-    return posts.list();
+    return outbox.list();
   };
   const link = await startLinkServer({
     pageEndsAtMs: () => current && new X509Certificate(current.cert).validToDate.getTime(),
-    ...{ identity, pairing, store, failed, posts: { ...posts, list }, sweep, log, time },
+    ...{ identity, pairing, store, failed, outbox: { ...outbox, list }, sweep, log, time },
     ...{ freeBytesMin: webmail.freeBytesMin, recall: messageRecaller(store, writeNote) },
     address: webmail.linkAddress,
     port: webmail.linkPort,
@@ -72,7 +72,7 @@ export const start: StartProcess = async (processContext) => {
     },
   });
   const stopTimers = startMessageTimers(store, writeNote, time.now, log);
-  const receiver = submissionReceiver({ store, posts, scratch, freeBytesMin: webmail.freeBytesMin, log });
+  const receiver = submissionReceiver({ store, outbox, scratch, freeBytesMin: webmail.freeBytesMin, log });
   const isGatewayConnected = (): boolean => performance.now() - gatewayAtMs < GATEWAY_TIMEOUT_MS;
   const sessions = startSessions({
     ...{ context, store, failed, writeNote, receiver, isGatewayConnected },
@@ -103,8 +103,8 @@ export const start: StartProcess = async (processContext) => {
   });
 
   if (!pairing.hasOwner) {
-    const place = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
-    const token = newToken(folder, { ...place, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
+    const endpoint = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
+    const token = newToken(folder, { ...endpoint, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
     console.log(
       `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
     );

@@ -21,7 +21,7 @@ export function certifiedKeys(models: ReadModels, address: string): CertifiedOwn
   // Match by public key, since a certificate may have been known before its private key was imported. Consider only
   // this user's keys, so that a certificate for someone else's key cannot be used to decrypt with it.
   const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeyOf(key).sha256, key]));
-  return models.certificates.naming(address).flatMap((certificate) => {
+  return models.certificates.withAddress(address).flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
     return key === undefined ? [] : [{ certificate, key }];
   });

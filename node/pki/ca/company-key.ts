@@ -59,13 +59,13 @@ export async function companyCertifier(
 
 async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
   const keyId = randomUUID();
-  const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
+  const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
   const created = await ports.keys.generateOpenPgp({
     userId: { name: `${await companyName(ports)} (certifies keys)` },
     algorithm: 'curve25519',
     certifiesOnly: true,
     subject: SUBJECT,
-    place,
+    eventRef,
     expiresInSeconds: 0,
   });
   const generated: KeyEvent = {
@@ -83,7 +83,7 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
   const stepMeta = stepOf(meta, 'company-key');
   const drafts = [
     draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, stepMeta, 0),
-    draftOf(keyRecordDecider, place.stream, generated, stepMeta, 1),
+    draftOf(keyRecordDecider, eventRef.stream, generated, stepMeta, 1),
   ];
   await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
 }

@@ -46,12 +46,12 @@ export async function generateKey(
   meta: CommandMeta,
 ): Promise<KeyToRecord> {
   const stream = keyStream(randomUUID());
-  const place = { stream, version: 1, kind: 'KeyGenerated' };
+  const eventRef = { stream, version: 1, kind: 'KeyGenerated' };
   const residence = await readKeyResidence(ports);
   const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
   const created = inHsm
-    ? await ports.keys.generateInHsm({ algorithm, place })
-    : await ports.keys.generate({ algorithm, subject: subjectOf(owner), place });
+    ? await ports.keys.generateInHsm({ algorithm, eventRef })
+    : await ports.keys.generate({ algorithm, subject: subjectOf(owner), eventRef });
   const { keyId, publicKey } = created;
   if (keyStream(keyId) !== stream)
     throw new Error('the key id from the keys process does not match its stream');

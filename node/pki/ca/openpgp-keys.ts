@@ -77,12 +77,12 @@ export async function provisionOpenPgpKey(
     );
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
-    const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
+    const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
     const created = await ports.keys.generateOpenPgp({
       userId: { name, address },
       algorithm: 'curve25519',
       subject: `person/${address}`,
-      place,
+      eventRef,
       expiresInSeconds: VALIDITY_MS / 1000,
     });
     const company = await companyCertifier(ports, meta);
@@ -109,7 +109,7 @@ export async function provisionOpenPgpKey(
     const personEvents = [...enrolled.events, assigned];
     const drafts = [
       ...personEvents.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i)),
-      draftOf(keyRecordDecider, place.stream, generated, meta, personEvents.length),
+      draftOf(keyRecordDecider, eventRef.stream, generated, meta, personEvents.length),
     ];
     await tryAppend(ports.ledger, drafts, { stream: personStream(address), version: stored.length }, attempt);
     // The next iteration finds this key, or the one that another gateway recorded.
@@ -159,13 +159,13 @@ async function renewal(
   const renewed = records.map((facts) => {
     const keyId = randomUUID();
     const subject = isImported(facts) ? importSubject(keyId) : subjectOf(facts.owner);
-    return { facts, keyId, subject, place: { stream: keyStream(keyId), version: 1, kind } };
+    return { facts, keyId, subject, eventRef: { stream: keyStream(keyId), version: 1, kind } };
   });
-  const destinations = renewed.map(({ subject, place }) => ({ subject, place }));
+  const destinations = renewed.map(({ subject, eventRef }) => ({ subject, eventRef }));
   const { subkey, secrets } = await ports.keys.extendOpenPgp({ keyId: key.keyId, destinations });
   const { publicKey, notAfter } = await renewedPublicKey(ports, key, subkey, meta);
   const drafts: Draft[] = [];
-  for (const [i, { facts, keyId, place }] of renewed.entries()) {
+  for (const [i, { facts, keyId, eventRef }] of renewed.entries()) {
     const recorded = {
       ...facts,
       keyId,
@@ -179,7 +179,7 @@ async function renewal(
       : { type: 'RecordGeneratedKey', ...recorded };
     const decision = keyRecordDecider.decide(command, keyRecordDecider.zero);
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
-    const stream = place.stream;
+    const stream = eventRef.stream;
     for (const event of decision.events)
       drafts.push(draftOf(keyRecordDecider, stream, event, meta, drafts.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });

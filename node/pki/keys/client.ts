@@ -32,8 +32,8 @@ export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_
   return {
     generate: (request) => call('generate', request),
     generateInHsm: (request) => call('generateInHsm', request),
-    proveHandle: (request) => call('proveHandle', request),
-    residentUse: (request) => call('residentUse', request),
+    testHsmKey: (request) => call('testHsmKey', request),
+    hsmKeyUsage: (request) => call('hsmKeyUsage', request),
     generateOpenPgp: (request) => call('generateOpenPgp', request),
     importPrivateKey: (request) => call('importPrivateKey', request),
     importOpenPgp: (request) => call('importOpenPgp', request),
@@ -72,7 +72,7 @@ export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_
     showWebmailPassword: (request) => call('showWebmailPassword', request),
     sealToken: (request) => call('sealToken', request),
     openToken: (request) => call('openToken', request),
-    signOrder: (request) => call('signOrder', request),
+    signMessengerOrder: (request) => call('signMessengerOrder', request),
     close,
   };
 }
@@ -83,7 +83,7 @@ export function decisionKeysClient(
 ): DecisionKeysPort & { close(): void } {
   const caller = keysCaller<keyof DecisionKeysPort>(layout.keysDecisionsSocket);
   return {
-    openRecords: (request) => caller.call('openRecords', request),
+    openDecisionFileKey: (request) => caller.call('openDecisionFileKey', request),
     close: () => caller.close(),
   };
 }

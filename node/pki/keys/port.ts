@@ -1,7 +1,7 @@
 /**
  * The interface of the `keys` process. Other processes get operations on private keys, never the keys themselves.
  *
- * A key is identified by `keyId`, which the caller chooses at random and passes in the place of the key's first event,
+ * A key is identified by `keyId`, which the caller chooses at random and passes in the `eventRef` of the key's first event,
  * as the stream `key/<keyId>`. Methods reject with an Error whose `code` is `no-such-key`, `wrong-key-type`,
  * `wrong-password`, `malformed`, `unavailable` or `key-stays`. A failed decryption is not an error: it yields random
  * bytes of the expected length (implicit rejection).
@@ -41,7 +41,7 @@ export interface MadeInHsm {
   readonly uri: string;
 }
 
-export type HandleProof =
+export type HsmKeyTestResult =
   /** The key at this PKCS#11 URI made a signature that matches the recorded public key. */
   | { readonly kind: 'proved'; readonly uri: string }
   /** There is no module, or its key of that name is missing or different. */
@@ -96,19 +96,23 @@ export interface Pkcs12Listing {
 
 export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, PasswordsPort {
   /** Generates a key pair. It is usable at once, and permanent once the event that carries `secret` is in the log. */
-  generate(request: { algorithm: KeyAlgorithm; subject: string; place: SecretPlace }): Promise<GeneratedKey>;
+  generate(request: {
+    algorithm: KeyAlgorithm;
+    subject: string;
+    eventRef: SecretEventRef;
+  }): Promise<GeneratedKey>;
   /** Generates a key pair in an HSM. Rejects with `wrong-key-type` if the module does not support the algorithm. */
-  generateInHsm(request: { algorithm: KeyAlgorithm; place: SecretPlace }): Promise<MadeInHsm>;
+  generateInHsm(request: { algorithm: KeyAlgorithm; eventRef: SecretEventRef }): Promise<MadeInHsm>;
   /** Tests whether this gateway's module has a given HSM key. Rejects with `unavailable` while the module is unreachable. */
-  proveHandle(request: { keyId: string }): Promise<HandleProof>;
-  residentUse(request: Record<never, never>): Promise<ResidentUse>;
+  testHsmKey(request: { keyId: string }): Promise<HsmKeyTestResult>;
+  hsmKeyUsage(request: Record<never, never>): Promise<ResidentUse>;
   generateOpenPgp(request: {
     userId: { name: string; address?: string };
     algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';
     /** Omit the encryption subkey. */
     certifiesOnly?: boolean;
     subject: string;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
     /** 0 means that it never expires. */
     expiresInSeconds: number;
   }): Promise<GeneratedOpenPgpKey>;
@@ -117,14 +121,14 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     pkcs8: Uint8Array;
     password?: string;
     subject: string;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<GeneratedKey>;
   importOpenPgp(request: {
     /** Transferable secret key, binary or armoured. */
     secretKey: Uint8Array;
     passphrase: string;
     subject: string;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<GeneratedOpenPgpKey>;
   /**
    * Adds an encryption subkey to an OpenPGP key, which keeps its identity. All its secrets are sealed again, once for
@@ -132,7 +136,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
    */
   extendOpenPgp(request: {
     keyId: string;
-    destinations: readonly { readonly subject: string; readonly place: SecretPlace }[];
+    destinations: readonly { readonly subject: string; readonly eventRef: SecretEventRef }[];
   }): Promise<{
     /** Packets to append to the public key: the subkey and its binding signature. */
     readonly subkey: Uint8Array;
@@ -149,7 +153,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     password: string;
     keyIndex?: number;
     subject: string;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<GeneratedKey & { certificates: Uint8Array[]; keyCount: number }>;
   /** Exports keys for an operator as password-protected PKCS#12 (AES-256, PBKDF2). */
   exportPkcs12(request: {
@@ -192,7 +196,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
 // Sealed secrets in events: private keys and passwords.
 
 /** Names the event that will carry a sealed secret; bound as additional data, so it cannot be moved to another event. */
-export interface SecretPlace {
+export interface SecretEventRef {
   readonly stream: string;
   readonly version: number;
   readonly kind: string;
@@ -264,27 +268,31 @@ export interface OpenedWebmailAccount extends ResetWebmailPassword {
 }
 
 export interface PasswordsPort {
-  /** Generates a password for a PDF pair and returns it only in sealed form. `place` names the event that will carry it. */
+  /** Generates a password for a PDF pair and returns it only in sealed form. `eventRef` names the event that will carry it. */
   makePdfPassword(request: {
     form: PasswordForm;
     bits: number;
     subject: string;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<SealedSecret>;
   /** Seals a password that a user chose. The caller has checked it against the policy. */
-  sealPdfPassword(request: { password: string; subject: string; place: SecretPlace }): Promise<SealedSecret>;
+  sealPdfPassword(request: {
+    password: string;
+    subject: string;
+    eventRef: SecretEventRef;
+  }): Promise<SealedSecret>;
   /** Whether this is the password in event `version`. The caller counts failed attempts. */
   checkPdfPassword(request: { stream: string; version: number; password: string }): Promise<boolean>;
-  /** Reveals a password to an operator. Requires a just-recorded PdfPasswordShown event (`showing`) with a reason. */
-  showPdfPassword(request: { stream: string; showing: number }): Promise<string>;
+  /** Reveals a password to an operator. Requires a just-recorded PdfPasswordShown event (`shownVersion`) with a reason. */
+  showPdfPassword(request: { stream: string; shownVersion: number }): Promise<string>;
   /** The webmail servers' name for the mailbox that belongs to this password. Works even after the password is erased. */
   pdfMailboxName(request: { stream: string; version: number }): Promise<string>;
-  /** Generates the key and initial password of an external user's mailbox. `place` names the event that will carry both. */
+  /** Generates the key and initial password of an external user's mailbox. `eventRef` names the event that will carry both. */
   openWebmailAccount(request: {
     address: string;
     form: PasswordForm;
     bits: number;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<OpenedWebmailAccount>;
   /** Generates a new password for the key in event `opened`. */
   resetWebmailPassword(request: {
@@ -292,7 +300,7 @@ export interface PasswordsPort {
     opened: number;
     form: PasswordForm;
     bits: number;
-    place: SecretPlace;
+    eventRef: SecretEventRef;
   }): Promise<ResetWebmailPassword>;
   /** Reveals a password to the operator who reset it. Requires that an operator just recorded the event, with a reason. */
   showWebmailPassword(request: { stream: string; version: number }): Promise<string>;
@@ -301,5 +309,7 @@ export interface PasswordsPort {
   /** Rejects with `malformed` unless this cluster sealed the token for this purpose. */
   openToken(request: { purpose: TokenPurpose; token: string }): Promise<Uint8Array>;
   /** Signs an order to the external messenger (Ed25519), which knows the raw public key. */
-  signOrder(request: { data: Uint8Array }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
+  signMessengerOrder(request: {
+    data: Uint8Array;
+  }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
 }

@@ -33,5 +33,5 @@ export interface PdfKeysPort {
 
 export interface DecisionKeysPort {
   /** `box` is the start of the file. Rejects with `malformed` if it is not sealed to this cluster. */
-  openRecords(request: { box: Uint8Array }): Promise<Uint8Array>;
+  openDecisionFileKey(request: { box: Uint8Array }): Promise<Uint8Array>;
 }

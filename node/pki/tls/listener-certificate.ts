@@ -5,7 +5,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { IgnoredSetting, Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { settingPlace } from '#node/platform/config/start-problem.ts';
+import { settingLocation } from '#node/platform/config/start-problem.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { followCertificate, type ServerCertificate } from './certificate-folder.ts';
 
@@ -136,7 +136,7 @@ export function configuredCertificate(
   if (!tlsCertificate || !tlsKey) return null;
   const refuse = (name: string, path: string, problem: string): never => {
     throw new CertificateFileError({
-      place: settingPlace(settings, [part, name]),
+      place: settingLocation(settings, [part, name]),
       problem: `${path} ${problem}`,
     });
   };

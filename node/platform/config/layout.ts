@@ -14,7 +14,7 @@ function pathsUnder(root: string) {
   return {
     root,
     /** The lock of each running process (node/host/supervisor/). */
-    owners: at('owners'),
+    processLocks: at('owners'),
     /** For restarting processes (node/host/supervisor/supervisor-client.ts). Only `web` uses it. */
     supervisorSocket: at('run', 'start.sock'),
     /** This machine's run level and log level. Written by `web`, read by all. */
@@ -113,7 +113,7 @@ function pathsUnder(root: string) {
     /** The webmail servers and the gateways' credentials for them, sealed to `send`. Written by `protect`. */
     queueWebmail: at('queue', 'webmail.sgf'),
     /** Messages written in webmail, as fetched. `send` adds them, `protect` takes them. */
-    webmailPosts: at('queue', 'posts'),
+    webmailSubmissions: at('queue', 'posts'),
     /** Where `protect` writes those messages before moving them into the spool. Same file system as `spoolReady`. */
     webmailIncoming: at('spool', 'webmail'),
     webmailSpare: at('spool', 'webmail-spare'),

@@ -34,11 +34,11 @@ export interface FileAccess {
   /** Folders in which it lists, reads and writes files. */
   readonly folders: readonly string[];
   /** Folders that must exist, but that it may not list. */
-  readonly present: readonly string[];
+  readonly mustExist: readonly string[];
 }
 
 export function permissionArguments(settings: Settings, access: FileAccess): string[] {
-  for (const folder of [...access.folders, ...access.present]) {
+  for (const folder of [...access.folders, ...access.mustExist]) {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   }
   const written = [...access.write, ...access.folders.flatMap((folder) => [folder, `${folder}/*`])];

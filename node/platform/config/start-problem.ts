@@ -8,7 +8,7 @@ type Path = readonly (string | number)[];
 type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };
 
 /** Returns `sealgate.yaml:12: web.port`, or only the name if the line is unknown. */
-export function settingPlace({ file }: Settings, path: Path): string {
+export function settingLocation({ file }: Settings, path: Path): string {
   const name = path.join('.');
   try {
     const yaml = file === undefined ? null : readYaml(readWrittenText(file).text, { isLenient: true });
@@ -31,7 +31,7 @@ export function portProblem(error: unknown, settings: Settings): string | null {
   const isPort = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
   if (!isPort || advice === undefined || port === undefined) return null;
   const path = portsOf(settings).find(([, known]) => known === port)?.[0];
-  return path ? `${settingPlace(settings, path)}: ${bracketed(address)}:${port} ${advice}` : null;
+  return path ? `${settingLocation(settings, path)}: ${bracketed(address)}:${port} ${advice}` : null;
 }
 
 function portsOf(settings: Settings): [Path, number | 'none' | undefined][] {

@@ -64,12 +64,12 @@ async function searchAll(
   const notAsked = new Set<string>();
   const visited = new Set<string>();
   const waiting = [{ server: wanted.server, base: wanted.base }];
-  for (let place = waiting.shift(); place; place = waiting.shift()) {
-    const key = `${place.server}/${place.base}`.toLowerCase();
+  for (let target = waiting.shift(); target; target = waiting.shift()) {
+    const key = `${target.server}/${target.base}`.toLowerCase();
     if (visited.has(key)) continue;
     visited.add(key);
-    const { server } = place;
-    const found = await search({ ...wanted, ...place }, allowed, signal).catch((error: Error) => {
+    const { server } = target;
+    const found = await search({ ...wanted, ...target }, allowed, signal).catch((error: Error) => {
       if (server !== wanted.server) error.message = `${server}, which it refers to: ${error.message}`;
       throw error;
     });

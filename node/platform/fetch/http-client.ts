@@ -125,10 +125,10 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   if (url.username || url.password) throw new Refused('credentials in the address');
   const host = url.hostname.replace(/^\[|\]$/g, '');
   refuseUnless(host, may);
-  const also = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
+  const extraCas = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
   const trust = {
     only: request.trust,
-    also: request.alsoTrust ? [...also, request.alsoTrust] : also,
+    also: request.alsoTrust ? [...extraCas, request.alsoTrust] : extraCas,
     identity,
   };
   const { isDirect = true, ...choice } = proxy
@@ -140,7 +140,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
     return sendOn(isSecure ? connectTls({ ...to, ...tlsOptions(host, trust) }) : connect(to), request);
   }
   const headers = { ...USER_AGENT, ...proxyCredentials(proxy) };
-  const use = { ...choice, proxy, trust: { also }, headers, silenceMs, signal };
+  const use = { ...choice, proxy, trust: { also: extraCas }, headers, silenceMs, signal };
   if (isSecure) {
     const tls = tlsOptions(host, trust);
     const socket = connectTls({ ...tls, socket: await openTunnel(url, use) });

@@ -17,6 +17,7 @@ export interface ClusterMember {
   readonly peerAddress: string;
   /** Whether it holds its lease, as far as this gateway knows. */
   readonly alive: boolean;
+  /** Increases each time its spool is taken over or handed back. */
   readonly spoolEpoch: number;
   /** The gateway itself, unless its spool was taken over. */
   readonly spoolOwner: string;

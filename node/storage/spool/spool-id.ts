@@ -1,5 +1,6 @@
 /**
- * The ids of spooled messages: `<node>.<epoch>.<ulid>`, which sort by time within a node.
+ * The ids of spooled messages: `<node>.<epoch>.<ulid>`, which sort by time within a node. The epoch increases each
+ * time the node's spool is taken over or handed back.
  *
  * The ULID's 80 random bits keep it unique even if the clock is set back. Anything derived from a message (queued
  * copies, reports, quarantined parts) is named `<spoolId>.<suffix>`, so that it can be found from the message's id.

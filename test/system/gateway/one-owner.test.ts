@@ -175,7 +175,7 @@ describe('a data folder with a running gateway', () => {
     const old = processes().map(({ pid }) => pid);
     await gateway.stop('SIGKILL');
     for (const name of ['start', 'keys']) {
-      const path = join(gateway.layout.owners, `${name}.json`);
+      const path = join(gateway.layout.processLocks, `${name}.json`);
       // This process ID now belongs to another process.
       writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), pid: process.pid }));
     }

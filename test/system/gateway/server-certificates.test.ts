@@ -135,7 +135,7 @@ describe('the certificate of a web server', () => {
     assert.ok(order.dueAtMs > Date.now() && order.dueAtMs < first.validToDate.getTime());
     assert.ok(!(await isListening({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
 
-    const holder = (): string => readFileSync(join(gateway.layout.owners, 'portal.json'), 'utf8');
+    const holder = (): string => readFileSync(join(gateway.layout.processLocks, 'portal.json'), 'utf8');
     const process = holder();
     saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Renewal is due.
     await when(async () => (await shown(ports.portal))?.publicKey.equals(first.publicKey) === false);

@@ -149,7 +149,7 @@ describe('two webmail servers of a gateway', () => {
   });
 
   it('deliver each reply exactly once, whenever the gateway dies', async () => {
-    const { webmailPosts: folder, queueReady, spoolReady } = gateway.layout;
+    const { webmailSubmissions: folder, queueReady, spoolReady } = gateway.layout;
     const visitor = visitorAt(machines[1]?.url ?? '');
     await visitor.signIn(mia, CHOSEN);
     const write = async (subject: string): Promise<void> => {

@@ -3,7 +3,7 @@
 import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { agePrivateKeysIn } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import type { RestoreRequest, VerifiedBackup } from '#node/admin/backup/restore-backup.ts';
@@ -54,13 +54,13 @@ const sourceOptions = {
 };
 type SourceInput = Values<typeof sourceOptions> & { location: string };
 
-const KEY_CHECKS: Readonly<Record<BackupProof['key'], string>> = {
+const KEY_CHECKS: Readonly<Record<RestoreTestResult['key'], string>> = {
   used: 'a private key signed',
   'in-hsm': 'no key was tested, because the keys need the HSM',
   none: 'there is no private key to test',
 };
 
-export const describeProof = ({ position, mails, key }: BackupProof): string =>
+export const describeProof = ({ position, mails, key }: RestoreTestResult): string =>
   `log verified up to event ${position}, ${KEY_CHECKS[key]}, ${plural(mails, 'undelivered message')}`;
 
 const loadRestorer = () => import('#node/admin/backup/restore-backup.ts');

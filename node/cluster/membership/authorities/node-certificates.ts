@@ -62,15 +62,15 @@ export function writeCertificates(folder: string, certificates: ByCertificate): 
   }
 }
 
-/** `also` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
+/** `alsoTrusted` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
 export function writeAuthorities(
   folder: string,
   authorities: NodeAuthorities,
-  also: SomeAuthorities = {},
+  alsoTrusted: SomeAuthorities = {},
 ): boolean {
   let changed = false;
   for (const name of AUTHORITIES) {
-    const trusted = trustedOf(name, authorities, also);
+    const trusted = trustedOf(name, authorities, alsoTrusted);
     const text = trusted.map(({ certificate }) => pemOf(fromBase64Url(certificate))).join('');
     const path = authorityFile(folder, name);
     if (readTextIfExists(path) === text) continue;

@@ -3,6 +3,9 @@
  *
  * It opens without a quorum. A newly joined gateway opens only when its log has reached its own admission, because
  * earlier state is history that no process here may act on.
+ *
+ * A generation is the life of one etcd cluster; recovering from a lost majority starts the next. The ledger is the
+ * interface through which commands read and append to the event log.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -177,7 +180,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     onMembers();
     reconciler.start();
     membership.start();
-    if (!file.aside) return;
+    if (!file.aside) return; // No log of an older generation is waiting to be checked for lost events.
     const openOld = (folder: string) => localLog(folder, identity);
     const events = await recordDivergence({ ledger, log, openOld, nowMs: Date.now }, file.aside);
     if (events > 0)

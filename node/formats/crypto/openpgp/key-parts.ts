@@ -44,8 +44,8 @@ export function isSameSignature(a: Uint8Array, b: Uint8Array): boolean {
 
 /** `packet` is a single packet including its header. */
 export function bodyOfPacket(packet: Uint8Array): Uint8Array {
-  const [place] = packetsOf(packet);
-  return place ? packet.subarray(place.body, place.end) : packet.subarray(packet.length);
+  const [span] = packetsOf(packet);
+  return span ? packet.subarray(span.body, span.end) : packet.subarray(packet.length);
 }
 
 function signedPart(packet: Uint8Array): Buffer {

@@ -59,25 +59,25 @@ export interface EncryptedParts {
 function encryptedParts(binary: Uint8Array): EncryptedParts | null {
   const sessionKeys: PacketRange[] = [];
   let onlySessionKeys = true;
-  for (const place of packetsOf(binary)) {
-    switch (place.tag) {
+  for (const span of packetsOf(binary)) {
+    switch (span.tag) {
       case TAG.pkesk:
         if (sessionKeys.length >= RECIPIENTS_MAX) throw new OpenPgpError('too-large', 'too many recipients');
-        sessionKeys.push(place);
+        sessionKeys.push(span);
         break;
       case TAG.seipd:
       case TAG.aeadEncrypted:
       case TAG.symmetricallyEncrypted:
-        if (!onlySessionKeys || place.end !== binary.length) {
+        if (!onlySessionKeys || span.end !== binary.length) {
           throw new OpenPgpError('malformed', 'other packets beside the encrypted ones'); // RFC 9580 §10.3
         }
         return {
-          data: place,
+          data: span,
           recipients: sessionKeys.map((item) => ({
             ...recipientOf(binary, item),
             pkesk: binary.subarray(item.start, item.end),
           })),
-          ...protectionOf(binary, place),
+          ...protectionOf(binary, span),
         };
       case TAG.skesk:
       case TAG.marker:

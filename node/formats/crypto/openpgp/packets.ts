@@ -49,11 +49,11 @@ export function* packetsOf(bytes: Uint8Array): Generator<PacketRange> {
 function packetAt(bytes: Uint8Array, start: number): PacketRange {
   const first = bytes[start] as number;
   if ((first & 0x80) === 0) throw new OpenPgpError('malformed', 'not an OpenPGP packet');
-  const place = first & 0x40 ? newFormat(bytes, start, first & 0x3f) : oldFormat(bytes, start, first);
-  if (place.end > bytes.length || place.body > bytes.length) {
+  const span = first & 0x40 ? newFormat(bytes, start, first & 0x3f) : oldFormat(bytes, start, first);
+  if (span.end > bytes.length || span.body > bytes.length) {
     throw new OpenPgpError('malformed', 'packet longer than the message');
   }
-  return place;
+  return span;
 }
 
 /** RFC 9580 §4.2.2, legacy format. */

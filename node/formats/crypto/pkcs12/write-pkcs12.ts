@@ -48,14 +48,14 @@ export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buf
   const certificateBags: DerNode[] = [];
   const keyBags: DerNode[] = [];
   for (const [index, { pkcs8, certificates, friendlyName }] of keys.entries()) {
-    const naming = setOf([
+    const bagAttributes = setOf([
       sequence(oid(OID.localKeyId), setOf([octetString(Uint8Array.of(index + 1))])),
       sequence(oid(OID.friendlyName), setOf([tlv(TAG.bmpString, bmpText(friendlyName))])),
     ]);
-    for (const der of certificates) certificateBags.push(sequence(...certificateBag(der), naming));
+    for (const der of certificates) certificateBags.push(sequence(...certificateBag(der), bagAttributes));
     const { scheme, ciphertext } = encrypt(pkcs8);
     const shrouded = explicit(0, sequence(scheme, octetString(ciphertext)));
-    keyBags.push(sequence(oid(OID.shroudedKeyBag), shrouded, naming));
+    keyBags.push(sequence(oid(OID.shroudedKeyBag), shrouded, bagAttributes));
   }
   for (const der of authorities) certificateBags.push(sequence(...certificateBag(der)));
   const safe = encodeDer(

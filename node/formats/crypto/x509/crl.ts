@@ -242,7 +242,7 @@ export class Crl {
     const [start, end] = entries ? [entries.contentStart, entries.contentEnd] : [0, 0];
     const byIssuer =
       entries && read.scope.indirect ? indexByIssuer(entries.children(), this.issuer.key) : null;
-    this.#byIssuer = byIssuer?.places ?? null;
+    this.#byIssuer = byIssuer?.offsets ?? null;
     this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
     // RFC 5280 §5.3: a CRL with an unknown critical entry extension cannot prove that any certificate is good.
     const isUnclear = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
@@ -293,8 +293,8 @@ const indirectKey = (issuerKey: string, serial: string): string => `${issuerKey}
 function indexByIssuer(
   entries: BerCursor,
   listIssuer: string,
-): { readonly places: Map<string, number>; readonly hasUnknownCritical: boolean } {
-  const places = new Map<string, number>();
+): { readonly offsets: Map<string, number>; readonly hasUnknownCritical: boolean } {
+  const offsets = new Map<string, number>();
   let hasUnknownCritical = false;
   let issuer = listIssuer;
   while (!entries.atEnd) {
@@ -313,9 +313,9 @@ function indexByIssuer(
       if (!named) throw malformed('invalid certificate issuer');
       issuer = named.name.key;
     }
-    places.set(indirectKey(issuer, octetsKey(serial.content)), entry.start);
+    offsets.set(indirectKey(issuer, octetsKey(serial.content)), entry.start);
   }
-  return { places, hasUnknownCritical };
+  return { offsets, hasUnknownCritical };
 }
 
 function readEntry(der: Uint8Array, at: number): CrlEntry {

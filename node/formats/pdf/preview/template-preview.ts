@@ -95,8 +95,8 @@ class SvgPainter extends Painter {
 
   override image(_image: PdfImage, x: number, y: number, width: number, height: number): void {
     if (this.#logo === null) return;
-    const place = `x="${n(x)}" y="${n(y)}" width="${n(width)}" height="${n(height)}"`;
-    this.#drawn.push(`<image ${place} href="${this.#logo}"/>`);
+    const geometry = `x="${n(x)}" y="${n(y)}" width="${n(width)}" height="${n(height)}"`;
+    this.#drawn.push(`<image ${geometry} href="${this.#logo}"/>`);
   }
 
   override glyphs({ face, style, shaped }: GlyphRun, x: number, y: number): void {

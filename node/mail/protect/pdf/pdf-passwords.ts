@@ -38,7 +38,7 @@ export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPas
 
 export interface PdfPasswordPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
-  readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signOrder'>;
+  readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signMessengerOrder'>;
   readonly pdfKeys: PdfKeysPort;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;

@@ -21,8 +21,8 @@ export interface PartnerMail {
 }
 
 /** Stable across resubmissions. */
-export const partnerSpoolId = (copies: Pick<SecondCopy, 'naming'>, id: string): string =>
-  `${copies.naming().node}.1.${id}`;
+export const partnerSpoolId = (copies: Pick<SecondCopy, 'idPrefix'>, id: string): string =>
+  `${copies.idPrefix().node}.1.${id}`;
 
 /** `incoming` and `spare` must be dedicated folders. `lost` names what is no longer accepted after a sync failure. */
 export async function partnerSpool(

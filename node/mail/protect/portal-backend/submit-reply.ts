@@ -32,7 +32,7 @@ export interface SubmitDeps {
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
+  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'idPrefix'>;
   /** Where the portal puts its uploads. */
   readonly folder: string;
   readonly hostname: string;

@@ -16,7 +16,7 @@ export interface HandOverPorts
   extends AccountPorts,
     Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: AccountPorts['ledger'] & Pick<LedgerPort, 'head'>;
-  readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signOrder'>;
+  readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signMessengerOrder'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailPassword'>;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;

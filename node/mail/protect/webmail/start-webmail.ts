@@ -12,7 +12,7 @@ import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { noteHandler } from './apply-notification.ts';
-import { startPostImport } from './incoming-posts.ts';
+import { startSubmissionImport } from './import-submissions.ts';
 import { webmailServersJob } from './publish-webmail.ts';
 
 interface Deps extends ProtectContext {
@@ -34,7 +34,12 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   });
   const copies = secondCopy(layout, node, log);
   const ports = { ...deps, write: systemMailWriter(deps) };
-  const stopImport = startPostImport({ ...ports, spool, secondCopy: copies, handleNote: noteHandler(ports) });
+  const stopImport = startSubmissionImport({
+    ...ports,
+    spool,
+    secondCopy: copies,
+    handleNote: noteHandler(ports),
+  });
   const shutdown = new ShutdownStack();
   for (const resource of [copies, spool, stopImport, publishing]) shutdown.add(resource);
   return shutdown;

@@ -35,7 +35,7 @@ export interface DeviceAccess {
   readonly devices: DeviceRegistry;
   readonly passwords: PasswordCheck;
   readonly mails: HourlyCount;
-  readonly marks: DeviceActivityLog;
+  readonly activity: DeviceActivityLog;
 }
 
 /** Read by `web`. */
@@ -44,8 +44,13 @@ export const deviceActivityPath = ({ trace }: Pick<Layout, 'trace'>): string =>
 
 export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
   const devices = openDeviceRegistry(layout.receiveDevices, log);
-  const marks = openDeviceActivity(deviceActivityPath(layout), log);
-  return { devices, marks, passwords: passwordCheck(devices, marks.lastPeer), mails: new HourlyCount() };
+  const activity = openDeviceActivity(deviceActivityPath(layout), log);
+  return {
+    devices,
+    activity,
+    passwords: passwordCheck(devices, activity.lastPeer),
+    mails: new HourlyCount(),
+  };
 }
 
 interface Count {

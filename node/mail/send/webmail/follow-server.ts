@@ -7,8 +7,8 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import type { PostsFolder } from './posts-folder.ts';
 import { type DialServer, type ServerClient, ServerError, serverClient } from './server-client.ts';
+import type { SubmissionsFolder } from './submissions-folder.ts';
 
 const RETRY_MIN_MS = 1000;
 const RETRY_MAX_MS = 30_000;
@@ -18,7 +18,7 @@ type SharedState = Pick<WebmailFile, 'settings'>;
 export interface FollowPorts {
   /** This gateway's name. */
   readonly gateway: string;
-  readonly posts: PostsFolder;
+  readonly submissions: SubmissionsFolder;
   readonly dial: DialServer;
   readonly onResponse: (response: PollResponse) => void;
   readonly onError: (fault: ServerError) => void;
@@ -35,7 +35,7 @@ export interface FollowedServer {
 }
 
 export function followServer(route: WebmailRoute, first: SharedState, ports: FollowPorts): FollowedServer {
-  const { gateway, posts, dial, onError, log } = ports;
+  const { gateway, submissions, dial, onError, log } = ports;
   const client = serverClient(route, dial);
   let shared = first;
   /** The state that the server has; null if it must be sent again. */
@@ -54,12 +54,12 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   }
 
   async function fetchItem(name: string): Promise<void> {
-    const state = posts.stateOf(name);
+    const state = submissions.stateOf(name);
     const path = `/posts/${name}`;
     if (state === 'taken' || state === 'refused') {
       await client.send('DELETE', path);
       acknowledged.delete(name);
-      posts.done(name);
+      submissions.done(name);
       return;
     }
     if (state === 'absent') {
@@ -70,7 +70,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
           throw error;
         });
       if (found === null) return;
-      await posts.save(name, found.octets);
+      await submissions.save(name, found.octets);
     }
     if (acknowledged.has(name)) return;
     await client.send('PUT', path);

@@ -22,14 +22,14 @@ import {
   type WebmailState,
 } from '#node/storage/queue/webmail-state.ts';
 import { type FollowedServer, followServer } from './follow-server.ts';
-import { endedPost, openPostsFolder } from './posts-folder.ts';
 import { createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
+import { finishedSubmission, openSubmissionsFolder } from './submissions-folder.ts';
 
 const FREE_DIGITS = 2; // Free space is rounded, so that small fluctuations do not rewrite the status file.
 
 export interface PollerPorts {
-  readonly layout: Pick<Layout, 'webmailPosts' | 'webmailState'>;
+  readonly layout: Pick<Layout, 'webmailSubmissions' | 'webmailState'>;
   /** This gateway's name. */
   readonly gateway: string;
   readonly dial: DialServer;
@@ -53,7 +53,7 @@ interface Server {
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
   const { layout, gateway, dial, now, onReachable, log } = ports;
-  const posts = await openPostsFolder(layout.webmailPosts);
+  const submissions = await openSubmissionsFolder(layout.webmailSubmissions);
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;
@@ -79,7 +79,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const { name } = client.route;
     const isBack = server.listed === null;
     const before = states.get(name);
-    server.listed = new Set(response.posts.map((post) => post.name));
+    server.listed = new Set(response.posts.map((submission) => submission.name));
     const { freeBytes, freeBytesMin } = response.counts;
     const problem = problemOf(response);
     const isOngoing = problem && before?.problem?.kind === problem.kind;
@@ -91,7 +91,10 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     });
     const all = [...servers.values()];
     if (all.every(({ listed }) => listed !== null))
-      refusedPosts = posts.tidy((post) => all.some(({ listed }) => listed?.has(post)), now());
+      refusedPosts = submissions.tidy(
+        (submission) => all.some(({ listed }) => listed?.has(submission)),
+        now(),
+      );
     write();
     replicator.onResults(client, response);
     if (isBack) onReachable(name);
@@ -120,7 +123,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const server: Server = {
       listed: null,
       followed: followServer(route, file, {
-        ...{ gateway, posts, dial, log },
+        ...{ gateway, submissions, dial, log },
         onResponse: (response) => onResponse(server, response),
         onError: (fault) => onError(server, fault),
       }),
@@ -138,10 +141,10 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   }
 
   const watcher = await watchedFolder(
-    layout.webmailPosts,
+    layout.webmailSubmissions,
     (file) => {
-      const name = endedPost(file);
-      if (name === null || posts.stateOf(name) === 'absent') return;
+      const name = finishedSubmission(file);
+      if (name === null || submissions.stateOf(name) === 'absent') return;
       for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.ended(name);
     },
     log,
@@ -166,7 +169,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
         ...[...servers.values()].map(({ followed }) => followed.stop()),
         ...stopping,
       ]);
-      await posts.close();
+      await submissions.close();
     },
   };
 }

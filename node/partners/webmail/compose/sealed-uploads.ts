@@ -15,7 +15,7 @@ export interface SealedUploads {
   /** The header callbacks are called at the end. */
   mail(
     upload: string,
-    post: () => SubmissionHeader,
+    submissionHeader: () => SubmissionHeader,
     own: (sizeBytes: number, files: number) => MessageHeader,
   ): UploadFile;
   /** `key` and `draft` are durable once they resolve, and reject with SpoolError. */
@@ -41,10 +41,13 @@ export async function sealedUploads(
     for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     return SpoolWriter.open({ incoming, ready, spare, publicKey: () => key, freeBytesMin: 0, onBroken });
   };
-  const [posts, own] = [await spoolOf('post', keys.gateways), await spoolOf('own', keys.mailbox)];
+  const [gatewaySpool, own] = [await spoolOf('post', keys.gateways), await spoolOf('own', keys.mailbox)];
   return {
-    mail(upload, postHeader, ownHeader) {
-      const both = [spoolFile(posts, upload, postHeader), spoolFile(own, upload, ownHeader)] as const;
+    mail(upload, submissionHeader, ownHeader) {
+      const both = [
+        spoolFile(gatewaySpool, upload, submissionHeader),
+        spoolFile(own, upload, ownHeader),
+      ] as const;
       return {
         get sizeBytes() {
           return both[0].sizeBytes;
@@ -62,7 +65,7 @@ export async function sealedUploads(
         },
       };
     },
-    key: (upload, header, content) => writeWhole(posts, upload, header, content),
+    key: (upload, header, content) => writeWhole(gatewaySpool, upload, header, content),
     draft: (upload, header, content) => writeWhole(own, upload, header, content),
   };
 }

@@ -4,6 +4,9 @@
  *
  * The message goes to the outbox first, so a crash between the two steps leaves it out of the Sent folder but never
  * loses it.
+ *
+ * Names on disk: the folder `post` holds the files for the gateways, and `own` those for the mailbox. A submission's
+ * kind is `a` for a message and `k` for a key. Mailbox items start with `s.` (sent), `d.` (draft) or `c.` (header index).
  */
 import { randomBytes } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, rmSync, statfsSync } from 'node:fs';
@@ -22,7 +25,7 @@ const PICKUP_TIMEOUT_MS = 8_000; // Gateways poll every second, and a longer wai
 
 interface Ports {
   readonly store: MailboxStore;
-  readonly posts: Outbox;
+  readonly outbox: Outbox;
   /** A folder for temporary files, on the store's file system. */
   readonly scratch: string;
   readonly freeBytesMin: number;
@@ -37,7 +40,7 @@ interface Writer {
 }
 
 export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCalls {
-  const { store, posts, scratch, freeBytesMin, log } = ports;
+  const { store, outbox, scratch, freeBytesMin, log } = ports;
   const queues = new Map<string, Promise<unknown>>();
   /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */
   function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
@@ -80,8 +83,8 @@ export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCal
         return bavail * bsize - COPIES * sizeBytes >= freeBytesMin;
       },
       async send({ id, upload }) {
-        const post = formatSubmissionName({ kind: 'a', id, mailbox });
-        if (parseSubmissionName(post) === null) throw new Error('invalid message ID');
+        const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
+        if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
         await serialise(mailbox, async () => {
           const [toGateways, toMailbox] = [
             claimFile(sealedFileAt(folder, 'post', upload)),
@@ -91,7 +94,7 @@ export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCal
             for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
             return;
           }
-          posts.put(post, toGateways);
+          outbox.put(fileName, toGateways);
           await storeItem(`s.${id}`, 1, toMailbox).catch((error: Error) =>
             log.warn(
               { error: error.message },
@@ -99,15 +102,15 @@ export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCal
             ),
           );
         });
-        return posts.whenTaken(post, PICKUP_TIMEOUT_MS);
+        return outbox.whenTaken(fileName, PICKUP_TIMEOUT_MS);
       },
       async sendKey({ upload }) {
-        const post = formatSubmissionName({ kind: 'k', id: upload, mailbox });
-        posts.put(post, claimFile(sealedFileAt(folder, 'post', upload)));
-        return posts.whenTaken(post, PICKUP_TIMEOUT_MS);
+        const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
+        outbox.put(fileName, claimFile(sealedFileAt(folder, 'post', upload)));
+        return outbox.whenTaken(fileName, PICKUP_TIMEOUT_MS);
       },
       waiting: () =>
-        posts.list().flatMap(({ name }) => {
+        outbox.list().flatMap(({ name }) => {
           const submission = parseSubmissionName(name);
           return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
         }),

@@ -5,7 +5,7 @@
  *   POST /pair          redeems a pairing token's secret
  *   PUT  /settings      SharedSettings
  *   POST /deliveries    a message (delivery.ts); 204 once it is on stable storage
- *   /news, /posts       submissions from partners (serve-posts.ts)
+ *   /news, /posts       submissions from partners (serve-submissions.ts)
  *   /copying, /changes, /rows, /items, /seen, /lost: replication between two servers (serve-replication.ts)
  */
 import { createHash } from 'node:crypto';
@@ -32,8 +32,8 @@ import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Pairing, PairingResult } from './pairing.ts';
-import { type PostsDeps, servePosts } from './serve-posts.ts';
 import { serveReplication } from './serve-replication.ts';
+import { type SubmissionsDeps, serveSubmissions } from './serve-submissions.ts';
 
 /** The limit for the JSON that precedes the sealed message in a delivery. */
 const JSON_HEADER_BYTES_MAX = 64 * 1024;
@@ -84,7 +84,7 @@ const PAIRING_RESPONSES: Readonly<Record<PairingResult, readonly [number, string
 /** Handles a sender's recall of a message. */
 export type RecallMessage = (mailbox: string, recall: NonNullable<Delivery['recall']>) => Promise<void>;
 
-export interface LinkDeps extends PostsDeps {
+export interface LinkDeps extends SubmissionsDeps {
   readonly address: string;
   readonly port: number;
   readonly identity: TlsIdentity;
@@ -156,7 +156,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     return reply.code(204).send();
   });
 
-  servePosts(app, deps);
+  serveSubmissions(app, deps);
   serveReplication(app, store, deps.sweep, deps.failed);
   await app.listen({ host: deps.address, port: deps.port });
   return { stop: () => app.close() };

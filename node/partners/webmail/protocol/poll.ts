@@ -14,11 +14,13 @@ export const pollResponseSchema = z.object({
   /** Number of the last change. */
   last: count,
   /** The oldest pending submissions. */
+  /** The submissions that are waiting to be collected. */
   posts: z.array(z.object({ name: z.string().regex(/^[A-Za-z0-9._-]{1,200}$/), sizeBytes: count })),
   counts: z.object({
     mailboxes: count,
     items: count,
     itemsBytes: count,
+    /** The number of waiting submissions. */
     posts: count,
     freeBytes: count,
     freeBytesMin: count,

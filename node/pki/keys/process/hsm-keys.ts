@@ -14,7 +14,7 @@ import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardRequest, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
-import type { HandleProof, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
+import type { HsmKeyTestResult, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -115,7 +115,7 @@ export class HsmKeys {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
       // The key's token may have been moved here. Verify it first, since a different key of that name would decrypt
       // every message to random bytes.
-      const found = await proveIn(hsm, key).catch(() => null);
+      const found = await testKeyIn(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
       return verifyResult(
         key,
@@ -125,16 +125,16 @@ export class HsmKeys {
     }
   }
 
-  /** See `KeysPort.proveHandle`. */
-  async prove(key: HsmKeyRef): Promise<HandleProof> {
+  /** See `KeysPort.testHsmKey`. */
+  async test(key: HsmKeyRef): Promise<HsmKeyTestResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) return { kind: 'lacking' };
-    const found = await proveIn(hsm, key);
+    const found = await testKeyIn(hsm, key);
     if (found.kind !== 'lacking' || key.residence[node] === undefined) return found;
     // A module whose store is unavailable may appear empty, as SoftHSM does. It then has no wrapping key and cannot
     // create one, so this throws.
     await hsm.wrappingKey({}).catch(rethrowAsKeysError);
-    return proveIn(hsm, key);
+    return testKeyIn(hsm, key);
   }
 
   /**
@@ -199,7 +199,7 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
 /** Signs a random challenge that cannot be mistaken for a message or certificate, and discards the signature. */
-async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HandleProof> {
+async function testKeyIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HsmKeyTestResult> {
   const uri = await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
   const scheme = PROOFS[publicKey.asymmetricKeyType ?? ''];

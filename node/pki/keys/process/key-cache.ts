@@ -13,7 +13,7 @@ import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
 import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HsmKeyRef, hsmKeyRef } from './hsm-keys.ts';
@@ -78,15 +78,20 @@ export class KeyCache {
   }
 
   /**
-   * Seals a new secret for the event at `place` and caches the key, so that it is usable before that event is recorded.
+   * Seals a new secret for the event at `eventRef` and caches the key, so that it is usable before that event is recorded.
    * Zeroes `secret`.
    */
-  async seal(form: KeyForm, secret: Uint8Array, subject: string, place: SecretPlace): Promise<SealedSecret> {
-    const keyId = keyIdOf(place);
+  async seal(
+    form: KeyForm,
+    secret: Uint8Array,
+    subject: string,
+    eventRef: SecretEventRef,
+  ): Promise<SealedSecret> {
+    const keyId = keyIdOf(eventRef);
     try {
       await this.refuseKnown(keyId);
       const key = await openForm(form, Buffer.from(secret));
-      const sealed = await this.#vaultKeys.seal(subject, place, form, secret);
+      const sealed = await this.#vaultKeys.seal(subject, eventRef, form, secret);
       this.#cache(keyId, Promise.resolve(key));
       return sealed;
     } finally {
@@ -170,16 +175,16 @@ export class KeyCache {
     if (!payload.success || payload.data.keyId !== keyId || first.version !== SECRET_VERSION) {
       throw new KeysError('malformed', `the first event of ${stream} carries no secret of this key`);
     }
-    const place = { stream, version: first.version, kind: first.kind };
-    const opened = await this.#vaultKeys.open(secretOfRecord(payload.data.secret), place);
+    const eventRef = { stream, version: first.version, kind: first.kind };
+    const opened = await this.#vaultKeys.open(secretOfRecord(payload.data.secret), eventRef);
     return openForm(opened.form, opened.secret);
   }
 }
 
 /** The id of the key that an event at this place creates. */
-export function keyIdOf(place: SecretPlace): string {
-  const keyId = place.stream.slice(keyStream('').length);
-  if (place.stream !== keyStream(keyId) || keyId === '' || place.version !== SECRET_VERSION) {
+export function keyIdOf(eventRef: SecretEventRef): string {
+  const keyId = eventRef.stream.slice(keyStream('').length);
+  if (eventRef.stream !== keyStream(keyId) || keyId === '' || eventRef.version !== SECRET_VERSION) {
     throw new KeysError('malformed', 'a secret must be stored in the first event of a key stream');
   }
   return keyId;

@@ -19,7 +19,7 @@ import { PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
 import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
@@ -57,12 +57,12 @@ export class PdfPasswords {
   }
 
   /** Generates and seals a password with at least this many random bits. */
-  make(form: PasswordForm, bits: number, subject: string, place: SecretPlace): Promise<SealedSecret> {
-    return this.seal(generatePassword(form, randomBytes(randomBytesNeeded(form, bits))), subject, place);
+  make(form: PasswordForm, bits: number, subject: string, eventRef: SecretEventRef): Promise<SealedSecret> {
+    return this.seal(generatePassword(form, randomBytes(randomBytesNeeded(form, bits))), subject, eventRef);
   }
 
-  async seal(password: string, subject: string, place: SecretPlace): Promise<SealedSecret> {
-    return this.#vaultKeys.seal(subject, place, 'password', Buffer.from(password, 'utf8'));
+  async seal(password: string, subject: string, eventRef: SecretEventRef): Promise<SealedSecret> {
+    return this.#vaultKeys.seal(subject, eventRef, 'password', Buffer.from(password, 'utf8'));
   }
 
   /** Rejects with `no-such-key` if no event carries the password or its subject was erased. */
@@ -87,9 +87,9 @@ export class PdfPasswords {
     );
   }
 
-  /** Reveals a password to an operator. `showing` is the version of the just-recorded event that says who and why. */
-  async show(stream: string, showing: number): Promise<string> {
-    const event = await this.#eventOf(stream, showing, 'PdfPasswordShown');
+  /** Reveals a password to an operator. `shownVersion` is the version of the just-recorded event that says who and why. */
+  async show(stream: string, shownVersion: number): Promise<string> {
+    const event = await this.#eventOf(stream, shownVersion, 'PdfPasswordShown');
     if (Math.abs(this.#nowMs() - event.atMs) > SHOWN_WITHIN_MS || event.reason === '') {
       throw new KeysError('malformed', 'no reason was recorded for this request');
     }
@@ -146,17 +146,17 @@ export class PdfMailboxes {
 
   /** The mailbox for the password in event `version` of the pair's stream. Rejects like `PdfPasswords.open`. */
   async mailbox(stream: string, version: number): Promise<PdfMailbox> {
-    const place = `${stream}#${version}`;
-    const found = this.#cache.get(place) ?? (await this.#make(stream, version, place));
-    this.#cache.set(place, found);
+    const passwordId = `${stream}#${version}`;
+    const found = this.#cache.get(passwordId) ?? (await this.#make(stream, version, passwordId));
+    this.#cache.set(passwordId, found);
     return found;
   }
 
-  async #make(stream: string, version: number, place: string): Promise<PdfMailbox> {
+  async #make(stream: string, version: number, passwordId: string): Promise<PdfMailbox> {
     const { password, made: isGenerated, subject } = await this.#passwords.open(stream, version);
     const name = await pdfMailboxName(this.#webmail, stream, version);
     const dataKey = await this.#vaultKeys.existingDataKey(subject);
-    const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${place}`).digest();
+    const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${passwordId}`).digest();
     const privateKey = Buffer.concat([PKCS8_PREFIX, seed]);
     try {
       return {

@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretPlace } from '#node/pki/keys/port.ts';
+import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
@@ -38,12 +38,12 @@ import type { WebmailKeys } from './webmail-keys.ts';
 
 interface Destination {
   readonly subject: string;
-  readonly place: SecretPlace;
+  readonly eventRef: SecretEventRef;
 }
 
 export interface KeysDeps {
   readonly keys: KeyCache;
-  readonly resident: HsmKeys;
+  readonly hsmKeys: HsmKeys;
   readonly cluster: ClusterSecrets;
   /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
@@ -60,40 +60,40 @@ export interface KeysDeps {
 }
 
 export function privateKeys(deps: KeysDeps): KeysPort {
-  const { keys, resident, cluster, statusKey, vault, vaultKeys, clusterKey, replacing, passwords, webmail } =
+  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, replacing, passwords, webmail } =
     deps;
 
   async function sealKey(
     created: { pkcs8: Buffer; publicKey: Uint8Array },
-    { subject, place }: Destination,
+    { subject, eventRef }: Destination,
   ): Promise<GeneratedKey> {
-    const secret = await keys.seal('pkcs8', created.pkcs8, subject, place);
-    return { keyId: keyIdOf(place), publicKey: created.publicKey, secret };
+    const secret = await keys.seal('pkcs8', created.pkcs8, subject, eventRef);
+    return { keyId: keyIdOf(eventRef), publicKey: created.publicKey, secret };
   }
 
   async function sealOpenPgp(
     { secretKey, ...created }: NewOpenPgpKey,
-    { subject, place }: Destination,
+    { subject, eventRef }: Destination,
   ): Promise<GeneratedOpenPgpKey> {
-    const secret = await keys.seal('openpgp', secretKey, subject, place);
-    return { keyId: keyIdOf(place), ...created, secret };
+    const secret = await keys.seal('openpgp', secretKey, subject, eventRef);
+    return { keyId: keyIdOf(eventRef), ...created, secret };
   }
 
   return {
     generate: async (request) => sealKey(await makeKey(request.algorithm), request),
-    async generateInHsm({ algorithm, place }) {
-      const keyId = keyIdOf(place);
+    async generateInHsm({ algorithm, eventRef }) {
+      const keyId = keyIdOf(eventRef);
       await keys.refuseKnown(keyId);
-      const created = await resident.generate(keyId, algorithm);
+      const created = await hsmKeys.generate(keyId, algorithm);
       keys.cacheHsmKey(hsmKeyRef(keyId, created.publicKey, { [created.gateway]: created.uri }));
       return created;
     },
-    async proveHandle({ keyId }) {
+    async testHsmKey({ keyId }) {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return { kind: 'lacking' };
-      return resident.prove({ ...key, residence: await keys.residenceOf(keyId) }); // The current residence, not the cached one.
+      return hsmKeys.test({ ...key, residence: await keys.residenceOf(keyId) }); // The current residence, not the cached one.
     },
-    residentUse: async () => resident.usage(),
+    hsmKeyUsage: async () => hsmKeys.usage(),
     generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
     importPrivateKey: async (request) => sealKey(checkedPrivateKey(request.pkcs8, request.password), request),
     importOpenPgp: async (request) =>
@@ -101,8 +101,8 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     async extendOpenPgp({ keyId, destinations }) {
       const { secretKey, subkey } = await extendedOpenPgpKey(openPgpOf(await keys.get(keyId)));
       const secrets = [];
-      for (const { subject, place } of destinations)
-        secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, place));
+      for (const { subject, eventRef } of destinations)
+        secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, eventRef));
       secretKey.fill(0);
       return { subkey, secrets };
     },
@@ -142,17 +142,17 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return signWith(key, scheme, tbs);
       refuseSha1(scheme);
-      return resident.use(key, { do: 'sign', keyId, scheme, tbs });
+      return hsmKeys.use(key, { do: 'sign', keyId, scheme, tbs });
     },
     async unwrapRsa(request) {
       const { keyId, transport, ciphertext, lengthBytes } = request;
       const key = await keys.get(keyId);
-      if (key.form === 'resident') return resident.use(key, { do: 'unwrapRsa', ...request });
+      if (key.form === 'resident') return hsmKeys.use(key, { do: 'unwrapRsa', ...request });
       return unwrapRsa(keyOfType(key, 'rsa'), transport, ciphertext, lengthBytes);
     },
     async deriveSharedSecret(request) {
       const key = await keys.get(request.keyId);
-      if (key.form === 'resident') return resident.use(key, { do: 'deriveSharedSecret', ...request });
+      if (key.form === 'resident') return hsmKeys.use(key, { do: 'deriveSharedSecret', ...request });
       return sharedSecretWith(key, request.peerPublicKey);
     },
     decapsulate: async ({ keyId, ciphertext }) =>
@@ -178,11 +178,11 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     refreshSecrets: ({ series }) => deps.takeSecrets(series),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     replacementProgress: async () => replacing.progress,
-    makePdfPassword: ({ form, bits, subject, place }) => passwords.make(form, bits, subject, place),
-    sealPdfPassword: ({ password, subject, place }) => passwords.seal(password, subject, place),
+    makePdfPassword: ({ form, bits, subject, eventRef }) => passwords.make(form, bits, subject, eventRef),
+    sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
     pdfMailboxName: ({ stream, version }) => pdfMailboxName(webmail, stream, version),
-    showPdfPassword: ({ stream, showing }) => passwords.show(stream, showing),
+    showPdfPassword: ({ stream, shownVersion }) => passwords.show(stream, shownVersion),
     openWebmailAccount: (request) => webmail.open(request),
     resetWebmailPassword: (request) => webmail.reset(request),
     showWebmailPassword: ({ stream, version }) => webmail.show(stream, version),

@@ -11,9 +11,10 @@ import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-po
 
 const octets = z.instanceof(Uint8Array);
 const keyId = z.string().regex(/^[0-9A-Za-z._-]{1,128}$/);
-/** `|` is excluded because it separates the fields of the additional data. */
+/** The owner of a secret, whose data key encrypts it. `|` is excluded because it separates the fields of the additional data. */
 const subject = z.string().regex(/^(person|authority|partner|connection|import)\/[^|\p{Cc}]{1,400}$/u);
-const place = z.strictObject({
+/** The event that will carry the sealed secret, which is bound to it. */
+const eventRef = z.strictObject({
   stream: z.string().regex(/^key\/[0-9A-Za-z._-]{1,128}$/),
   version: z.number().int().positive(),
   kind: z.string().regex(/^[A-Za-z]{1,64}$/),
@@ -21,9 +22,9 @@ const place = z.strictObject({
 const pdfStream = z.string().regex(/^pdf-pair\/[^\p{Cc}]{1,600}$/u);
 const pdfSubject = z.string().regex(/^partner\/[^\p{Cc}]{1,400}$/u);
 const version = z.number().int().positive();
-const pdfPlace = z.strictObject({ stream: pdfStream, version, kind: z.literal('PdfPasswordSet') });
+const pdfEventRef = z.strictObject({ stream: pdfStream, version, kind: z.literal('PdfPasswordSet') });
 const webmailStream = z.string().regex(/^webmail-account\/[^\p{Cc}]{3,400}$/u);
-const webmailPlace = z.strictObject({
+const webmailEventRef = z.strictObject({
   stream: webmailStream,
   version,
   kind: z.enum([ACCOUNT_OPENED, PASSWORD_RESET]),
@@ -45,9 +46,10 @@ const LOAN_MS_MAX = 3_600_000; // Long enough to create a CA and sign CRLs.
 
 const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);
-/** SubjectPublicKeyInfo of an RSA key. */
+/** The SubjectPublicKeyInfo of the RSA wrapping key in a gateway's HSM. */
 const tokenKey = octets.refine((key) => key.length <= 2048).optional();
 const authority = z.enum(['gateway', 'peer', 'client']);
+/** The version number of a cluster CA's key or of the cluster's shared secrets. Each rotation increments it. */
 const series = z.number().int().positive();
 
 const sign = { keyId, scheme, tbs: octets };
@@ -60,23 +62,23 @@ const unwrapRsa = {
 const deriveSharedSecret = { keyId, peerPublicKey: octets };
 
 export const REQUESTS = {
-  generate: z.strictObject({ algorithm, subject, place }),
-  generateInHsm: z.strictObject({ algorithm, place }),
-  proveHandle: z.strictObject({ keyId }),
-  residentUse: z.strictObject({}),
+  generate: z.strictObject({ algorithm, subject, eventRef }),
+  generateInHsm: z.strictObject({ algorithm, eventRef }),
+  testHsmKey: z.strictObject({ keyId }),
+  hsmKeyUsage: z.strictObject({}),
   generateOpenPgp: z.strictObject({
     userId: z.strictObject({ name: z.string().max(200), address: z.string().min(3).max(320).optional() }),
     algorithm: z.enum(['curve25519', 'rsa3072', 'rsa4096']),
     certifiesOnly: z.boolean().optional(),
     subject,
-    place,
+    eventRef,
     expiresInSeconds: z.number().int().min(0).max(LIFETIME_SECONDS_MAX),
   }),
-  importPrivateKey: z.strictObject({ pkcs8: octets, password: z.string().optional(), subject, place }),
-  importOpenPgp: z.strictObject({ secretKey: octets, passphrase: z.string(), subject, place }),
+  importPrivateKey: z.strictObject({ pkcs8: octets, password: z.string().optional(), subject, eventRef }),
+  importOpenPgp: z.strictObject({ secretKey: octets, passphrase: z.string(), subject, eventRef }),
   extendOpenPgp: z.strictObject({
     keyId,
-    destinations: z.array(z.strictObject({ subject, place })).min(1).max(OWNERS_MAX),
+    destinations: z.array(z.strictObject({ subject, eventRef })).min(1).max(OWNERS_MAX),
   }),
   listPkcs12: z.strictObject({ p12: octets, password: z.string() }),
   importPkcs12: z.strictObject({
@@ -84,7 +86,7 @@ export const REQUESTS = {
     password: z.string(),
     keyIndex: z.number().int().min(0).max(1000).optional(),
     subject,
-    place,
+    eventRef,
   }),
   exportPkcs12: z.strictObject({
     keys: z
@@ -120,6 +122,7 @@ export const REQUESTS = {
     input: octets,
     prehashed: z.boolean(),
   }),
+  /** `box` is a sealed box: a file key encrypted to an X25519 public key (node/storage/spool/sealed-box.ts). */
   openSealedKey: z.strictObject({ box: octets }),
   sealedKeySecret: z.strictObject({ box: octets }),
   mac: z.strictObject({ purpose: z.literal('status-header'), data: octets }),
@@ -138,22 +141,23 @@ export const REQUESTS = {
   refreshSecrets: z.strictObject({ series }),
   masterKeyProblem: z.strictObject({}),
   replacementProgress: z.strictObject({}),
-  makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, place: pdfPlace }),
-  sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, place: pdfPlace }),
+  makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, eventRef: pdfEventRef }),
+  sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, eventRef: pdfEventRef }),
   checkPdfPassword: z.strictObject({ stream: pdfStream, version, password: pdfPassword }),
   pdfMailboxName: z.strictObject({ stream: pdfStream, version }),
-  showPdfPassword: z.strictObject({ stream: pdfStream, showing: version }),
+  showPdfPassword: z.strictObject({ stream: pdfStream, shownVersion: version }),
   openWebmailAccount: z.strictObject({
     address: z.string().min(3).max(320),
     ...newPassword,
-    place: webmailPlace,
+    eventRef: webmailEventRef,
   }),
   showWebmailPassword: z.strictObject({ stream: webmailStream, version }),
+  /** `opened` is the version of the event that created the account. */
   resetWebmailPassword: z.strictObject({
     stream: webmailStream,
     opened: version,
     ...newPassword,
-    place: webmailPlace,
+    eventRef: webmailEventRef,
   }),
   sealToken: z
     .strictObject({ purpose: tokenPurpose, data: octets })
@@ -161,7 +165,8 @@ export const REQUESTS = {
   openToken: z
     .strictObject({ purpose: tokenPurpose, token: z.string() })
     .refine(({ purpose, token }) => token.length <= tokenBytesMax(purpose) * 2),
-  signOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
+  /** Signs a request to the messenger, the external service that delivers passwords, for example by SMS. */
+  signMessengerOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
 } satisfies Record<keyof KeysPort, z.ZodType>;
 
 /** Requests on the socket that only `protect` may use. */
@@ -174,7 +179,7 @@ export const PDF_REQUESTS = {
 
 /** Requests on the socket that only `web` may use. */
 export const DECISION_REQUESTS = {
-  openRecords: z.strictObject({ box: octets }),
+  openDecisionFileKey: z.strictObject({ box: octets }),
 } satisfies Record<keyof DecisionKeysPort, z.ZodType>;
 
 /** Requests that `peer` forwards from other gateways. */

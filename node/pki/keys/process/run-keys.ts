@@ -73,7 +73,7 @@ export async function runKeys(
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
   const gateways = forwardingClient(layout);
-  const resident = new HsmKeys({ node, hsm, ask: gateways.ask });
+  const hsmKeys = new HsmKeys({ node, hsm, ask: gateways.ask });
   const takeSecrets = async (series: number): Promise<void> => {
     await cluster.refresh(series);
     cluster.publish(layout);
@@ -89,7 +89,7 @@ export async function runKeys(
     });
   const keys = privateKeys({
     keys: keyCache,
-    resident,
+    hsmKeys,
     cluster,
     statusKey,
     takeSecrets,
@@ -108,8 +108,8 @@ export async function runKeys(
     webmailPassword: ({ stream, version }) => webmail.password(stream, version),
     webmailNameKey: () => webmail.nameKey(),
   };
-  const forWeb: DecisionKeysPort = { openRecords: ({ box }) => cluster.decisions.openBox(box) };
-  const forGateways = resident.forGateways((keyId) => keyCache.residenceOf(keyId));
+  const forWeb: DecisionKeysPort = { openDecisionFileKey: ({ box }) => cluster.decisions.openBox(box) };
+  const forGateways = hsmKeys.forGateways((keyId) => keyCache.residenceOf(keyId));
   const servers = [
     await serveKeys(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
     await serveKeys(layout.keysDecisionsSocket, forWeb, DECISION_REQUESTS, log),

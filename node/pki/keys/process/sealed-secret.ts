@@ -10,7 +10,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
 
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -27,19 +27,19 @@ export const recordedSecretSchema = z.strictObject({
   ciphertext: z.base64url(),
 });
 
-function additionalData(place: SecretPlace): Buffer {
-  return Buffer.from(`${place.stream}|${place.version}|${place.kind}`);
+function additionalData(eventRef: SecretEventRef): Buffer {
+  return Buffer.from(`${eventRef.stream}|${eventRef.version}|${eventRef.kind}`);
 }
 
 export function sealSecret(
   dataKey: Uint8Array,
   subject: string,
-  place: SecretPlace,
+  eventRef: SecretEventRef,
   form: SecretForm,
   secret: Uint8Array,
 ): SealedSecret {
   const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(additionalData(place));
+  const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(additionalData(eventRef));
   const ciphertext = Buffer.concat([
     cipher.update(Buffer.from([SECRET_FORM[form]])),
     cipher.update(secret),
@@ -56,18 +56,18 @@ export function sealSecret(
 export function openSecret(
   dataKey: Uint8Array,
   sealed: SealedSecret,
-  place: SecretPlace,
+  eventRef: SecretEventRef,
 ): { form: SecretForm; secret: Buffer } {
   const tagAt = sealed.ciphertext.length - TAG_BYTES;
   let plain: Buffer;
   try {
     const decipher = createDecipheriv('aes-256-gcm', dataKey, sealed.nonce, { authTagLength: TAG_BYTES });
-    decipher.setAAD(additionalData(place)).setAuthTag(sealed.ciphertext.subarray(tagAt));
+    decipher.setAAD(additionalData(eventRef)).setAuthTag(sealed.ciphertext.subarray(tagAt));
     plain = Buffer.concat([decipher.update(sealed.ciphertext.subarray(0, tagAt)), decipher.final()]);
   } catch {
-    throw new KeysError('malformed', `the secret of ${place.stream} cannot be decrypted for this event`);
+    throw new KeysError('malformed', `the secret of ${eventRef.stream} cannot be decrypted for this event`);
   }
   const form = (Object.keys(SECRET_FORM) as SecretForm[]).find((name) => SECRET_FORM[name] === plain[0]);
-  if (!form) throw new KeysError('malformed', `the secret of ${place.stream} has an unknown format`);
+  if (!form) throw new KeysError('malformed', `the secret of ${eventRef.stream} has an unknown format`);
   return { form, secret: plain.subarray(1) };
 }

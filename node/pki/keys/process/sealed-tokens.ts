@@ -22,7 +22,9 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-export function sealedTokens(vaultKeys: VaultKeys): Pick<KeysPort, 'sealToken' | 'openToken' | 'signOrder'> {
+export function sealedTokens(
+  vaultKeys: VaultKeys,
+): Pick<KeysPort, 'sealToken' | 'openToken' | 'signMessengerOrder'> {
   const keyFor = (purpose: TokenPurpose): Promise<Buffer> =>
     vaultKeys.secret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
   return {
@@ -56,7 +58,7 @@ export function sealedTokens(vaultKeys: VaultKeys): Pick<KeysPort, 'sealToken' |
         key.fill(0);
       }
     },
-    async signOrder({ data }) {
+    async signMessengerOrder({ data }) {
       const privateKey = await vaultKeys.privateKey('order-key', () => generateKeyPairSync('ed25519'));
       const { x = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
       return { signature: sign(null, data, privateKey), publicKey: Buffer.from(x, 'base64url') };

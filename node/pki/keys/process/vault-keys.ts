@@ -11,7 +11,7 @@ import { createPrivateKey, type KeyObject, type KeyPairKeyObjectResult, randomBy
 import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
-import type { SecretPlace } from '../port.ts';
+import type { SecretEventRef } from '../port.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 
@@ -35,26 +35,26 @@ export class VaultKeys {
     return dataKey;
   }
 
-  /** Seals a secret for the event at `place` under its subject's data key, which is created on first use. */
+  /** Seals a secret for the event at `eventRef` under its subject's data key, which is created on first use. */
   async seal(
     subject: string,
-    place: SecretPlace,
+    eventRef: SecretEventRef,
     form: SecretForm,
     secret: Uint8Array,
   ): Promise<SealedSecret> {
     const dataKey = await this.secret(`data-key/${subject}`, () => randomBytes(KEY_BYTES));
     try {
-      return sealSecret(dataKey, subject, place, form, secret);
+      return sealSecret(dataKey, subject, eventRef, form, secret);
     } finally {
       dataKey.fill(0);
     }
   }
 
-  /** Opens a secret of the event at `place`. The caller zeroes it after use. */
-  async open(sealed: SealedSecret, place: SecretPlace): Promise<{ form: SecretForm; secret: Buffer }> {
+  /** Opens a secret of the event at `eventRef`. The caller zeroes it after use. */
+  async open(sealed: SealedSecret, eventRef: SecretEventRef): Promise<{ form: SecretForm; secret: Buffer }> {
     const dataKey = await this.existingDataKey(sealed.subject);
     try {
-      return openSecret(dataKey, sealed, place);
+      return openSecret(dataKey, sealed, eventRef);
     } finally {
       dataKey.fill(0);
     }

@@ -17,7 +17,7 @@ import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { OpenedWebmailAccount, ResetWebmailPassword, SecretPlace } from '#node/pki/keys/port.ts';
+import type { OpenedWebmailAccount, ResetWebmailPassword, SecretEventRef } from '#node/pki/keys/port.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
@@ -30,7 +30,7 @@ const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the th
 
 const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
-type NewPassword = { form: PasswordForm; bits: number; place: SecretPlace };
+type NewPassword = { form: PasswordForm; bits: number; eventRef: SecretEventRef };
 
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
@@ -48,13 +48,13 @@ export class WebmailKeys {
   }
 
   async open(request: NewPassword & { address: string }): Promise<OpenedWebmailAccount> {
-    const { address, place } = request;
+    const { address, eventRef } = request;
     const { privateKey, publicKey } = newBoxKey();
     const nameKey = await this.nameKey();
     const name = accountName(nameKey, address);
     nameKey.fill(0);
     const subject = `partner/${addressKey(address)}`;
-    const key = await this.#vaultKeys.seal(subject, place, 'pkcs8', privateKey);
+    const key = await this.#vaultKeys.seal(subject, eventRef, 'pkcs8', privateKey);
     return { name, publicKey, key, ...(await this.#password(subject, request, privateKey)) };
   }
 
@@ -84,7 +84,7 @@ export class WebmailKeys {
   /** Generates and seals a new password, and locks the private key with it. Zeroes `privateKey`. */
   async #password(
     subject: string,
-    { form, bits, place }: NewPassword,
+    { form, bits, eventRef }: NewPassword,
     privateKey: Buffer,
   ): Promise<ResetWebmailPassword> {
     const password = generatePassword(form, randomBytes(randomBytesNeeded(form, bits)));
@@ -92,7 +92,7 @@ export class WebmailKeys {
     privateKey.fill(0);
     return {
       lock,
-      password: await this.#vaultKeys.seal(subject, place, 'password', Buffer.from(password, 'utf8')),
+      password: await this.#vaultKeys.seal(subject, eventRef, 'password', Buffer.from(password, 'utf8')),
     };
   }
 
@@ -107,8 +107,8 @@ export class WebmailKeys {
     const sealed = payload?.data?.[field];
     if (!event || !sealed)
       throw new KeysError('no-such-key', `event ${version} of ${stream} has no ${field}`);
-    const place = { stream, version, kind: event.kind };
-    const { form, secret } = await this.#vaultKeys.open(secretOfRecord(sealed), place);
+    const eventRef = { stream, version, kind: event.kind };
+    const { form, secret } = await this.#vaultKeys.open(secretOfRecord(sealed), eventRef);
     if (form !== requested) throw new KeysError('wrong-key-type', `not a ${field}`);
     return { sealed, secret };
   }

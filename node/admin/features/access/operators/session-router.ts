@@ -71,7 +71,7 @@ export const sessionRouter = router({
     .input(proof.extend({ name: name.optional() }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
-      const result = await signIn.proofs.authenticate(input, address);
+      const result = await signIn.authenticator.authenticate(input, address);
       if (result.kind !== 'proven') return result;
       await replaceToken(ctx, await signIn.open(result.account, result.method, address, signIn.deps.nowMs()));
       return { kind: 'signed-in', name: result.account.id } as const;
@@ -82,7 +82,7 @@ export const sessionRouter = router({
     .input(proof)
     .mutation(async ({ ctx, input }) => {
       const { id, operator } = ownSession(ctx);
-      const result = await ctx.signIn.proofs.reauthenticate({ ...input, name: operator }, ctx.address);
+      const result = await ctx.signIn.authenticator.reauthenticate({ ...input, name: operator }, ctx.address);
       if (result.kind !== 'proven') return result;
       await ctx.signIn.confirm(id, operator, result.method);
       return { kind: 'confirmed' } as const;
@@ -145,7 +145,9 @@ export const sessionRouter = router({
       const session = sessionOf(signIn.deps, ctx.caller?.session?.id ?? '');
       // Check the actor, because another kind of caller may have the same name as an operator.
       const proven =
-        by.actor === `operator/${self}` ? await signIn.proofs.password(self, input.current, address) : null;
+        by.actor === `operator/${self}`
+          ? await signIn.authenticator.password(self, input.current, address)
+          : null;
       if (proven?.kind !== 'proven') throw unprocessable('the current password is incorrect');
       if (proven.method === 'break-glass')
         throw unprocessable("the gateway generates this account's password");

@@ -45,7 +45,7 @@ interface CommandCode {
 export class SignIn {
   readonly deps: SessionDeps;
   readonly operators: OperatorsService;
-  readonly proofs: Authenticator;
+  readonly authenticator: Authenticator;
   readonly provider: OidcSignIn;
   readonly sessions = {
     count: (): number =>
@@ -59,12 +59,12 @@ export class SignIn {
     this.#access = access;
     this.deps = deps;
     this.operators = operators;
-    this.proofs = new Authenticator(deps, operators);
+    this.authenticator = new Authenticator(deps, operators);
     this.provider = oidcSignIn(deps, operators);
   }
 
   get counts(): Authenticator['counts'] {
-    return this.proofs.counts;
+    return this.authenticator.counts;
   }
 
   /** Returns the token for the session cookie. */
@@ -116,7 +116,7 @@ export class SignIn {
   /** Authenticates an operator named on the command line, for one request. Failures return null and count towards lockout. */
   async callerBy(name: string, password: string, commandCode: CommandCode | null): Promise<Caller | null> {
     const address = 'command line';
-    const first = await this.proofs.password(name, password, address);
+    const first = await this.authenticator.password(name, password, address);
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
     if (first.kind !== 'proven' || first.method !== 'password') return null;
     const factors = this.deps.models.signIn.credentialsOf(name);
@@ -128,7 +128,7 @@ export class SignIn {
       const key = digestOf(JSON.stringify([name, factors.generation, commandCode]));
       const isProven =
         this.#runs.get(key)?.isProven ??
-        this.proofs.secondStep(first, commandCode, address).then(({ kind }) => kind === 'proven');
+        this.authenticator.secondStep(first, commandCode, address).then(({ kind }) => kind === 'proven');
       this.#runs.set(key, { isProven, usedMs: nowMs });
       if (!(await isProven)) return null;
     }
@@ -137,7 +137,7 @@ export class SignIn {
 
   /** Authenticates an approver within another operator's request. Returns null on failure. */
   async secondPerson(credentials: Credentials, address: string): Promise<Caller | null> {
-    const result = await this.proofs.reauthenticate(credentials, address);
+    const result = await this.authenticator.reauthenticate(credentials, address);
     const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
     return isPerson ? this.#caller(result.account, result.method) : null;
   }

@@ -121,8 +121,8 @@ export function pdfService(deps: ServiceDeps) {
       const { sender, recipient } = requirePair(names);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number } as const;
-      const { version: showing } = await perform(deps, pdfPairDecider, stream, command, by);
-      return { password: await deps.keys.showPdfPassword({ stream, showing }).catch(throwRefusal) };
+      const { version: shownVersion } = await perform(deps, pdfPairDecider, stream, command, by);
+      return { password: await deps.keys.showPdfPassword({ stream, shownVersion }).catch(throwRefusal) };
     },
     /** The next PDF creates a new password. */
     async reset(names: PairAddresses, by: Actor) {
@@ -144,7 +144,9 @@ export function pdfService(deps: ServiceDeps) {
     /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
       if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
-      const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch(throwRefusal);
+      const { publicKey } = await deps.keys
+        .signMessengerOrder({ data: new Uint8Array(0) })
+        .catch(throwRefusal);
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
     async setPolicy({ policy }: { policy: PdfPolicy }, by: Actor) {

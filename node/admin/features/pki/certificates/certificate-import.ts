@@ -284,8 +284,8 @@ async function bestOpenPgp(
     candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
   }
   const [best] = candidates.sort((a, b) => {
-    const place = a.rank.findIndex((value, i) => value !== b.rank[i]);
-    return place < 0 ? 0 : a.rank[place]! < b.rank[place]! ? 1 : -1;
+    const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
+    return index < 0 ? 0 : a.rank[index]! < b.rank[index]! ? 1 : -1;
   });
   if (!best || best.openPgp.keyId === models.people.person(address)?.openPgp?.keyId) return null;
   return { type: 'EquipWithOpenPgp', openPgp: best.openPgp, at: by.atMs };

@@ -23,8 +23,12 @@ export async function openOpenPgpKey(
   { octets: secretKey }: OneKey,
   passphrase: string,
 ): Promise<OpenedOpenPgpKey> {
-  const { subject, place } = newDestination();
-  return { secretKey, passphrase, made: await keys.importOpenPgp({ secretKey, passphrase, subject, place }) };
+  const { subject, eventRef } = newDestination();
+  return {
+    secretKey,
+    passphrase,
+    made: await keys.importOpenPgp({ secretKey, passphrase, subject, eventRef }),
+  };
 }
 
 export async function importOwnOpenPgp(

@@ -20,12 +20,12 @@ import { type PersonCommand, personDecider, personStream } from '#domain/users/p
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import type { SecretPlace } from '#node/pki/keys/port.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 
 export interface Destination {
   readonly subject: string;
-  readonly place: SecretPlace;
+  readonly eventRef: SecretEventRef;
 }
 
 export interface OwnKeySource {
@@ -50,8 +50,8 @@ interface Recorded {
 
 export function newDestination(): Destination & { readonly keyId: string } {
   const keyId = randomUUID();
-  const place = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
-  return { keyId, subject: importSubject(keyId), place };
+  const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
+  return { keyId, subject: importSubject(keyId), eventRef };
 }
 
 export async function recordOwnKey(

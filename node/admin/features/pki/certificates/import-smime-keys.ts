@@ -49,10 +49,10 @@ export async function openPrivateKey(
   pkcs8: Uint8Array,
   password: string,
 ): Promise<OpenedFile> {
-  const seal: OwnKeySource['seal'] = ({ subject, place }) =>
-    keys.importPrivateKey({ pkcs8, password, subject, place });
-  const { subject, place } = newDestination();
-  const { publicKey } = await keys.importPrivateKey({ pkcs8, password, subject, place });
+  const seal: OwnKeySource['seal'] = ({ subject, eventRef }) =>
+    keys.importPrivateKey({ pkcs8, password, subject, eventRef });
+  const { subject, eventRef } = newDestination();
+  const { publicKey } = await keys.importPrivateKey({ pkcs8, password, subject, eventRef });
   return {
     keys: [{ name: 'private key', source: { origin: 'pkcs8', publicKey, seal } }],
     certificates: [],

@@ -24,7 +24,7 @@ const FAILURES_MAX = 3;
 
 interface HandleDeps {
   readonly ledger: Pick<ServiceDeps['ledger'], 'identity' | 'readStream' | 'append'>;
-  readonly keys: Pick<ServiceDeps['keys'], 'proveHandle'>;
+  readonly keys: Pick<ServiceDeps['keys'], 'testHsmKey'>;
   readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
 }
 
@@ -58,16 +58,16 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
   }
 
   async function reconcile({ keyId, resident }: HsmKey, gateway: string): Promise<Outcome> {
-    const proof = await keys.proveHandle({ keyId });
+    const result = await keys.testHsmKey({ keyId });
     const [known, at] = [resident[gateway], nowMs()];
-    if (proof.kind === 'proved') {
-      const { uri } = proof;
+    if (result.kind === 'proved') {
+      const { uri } = result;
       if (uri !== known)
         await record(keyId, { type: 'AddKeyHandle', gateway, uri, at }, 'its security module has this key');
       missed.delete(keyId);
       return uri === known ? 'kept' : 'added';
     }
-    if (known !== undefined && proof.kind === 'unproved') return 'kept';
+    if (known !== undefined && result.kind === 'unproved') return 'kept';
     const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
     missed.set(keyId, { atMs: at, waitMs });
     if (known === undefined) return 'lacking';
@@ -86,8 +86,8 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
     if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
     newestTriedMs = nowMs();
     if (nowMs() >= allTriedMs + RETRY_MS_MAX) return true;
-    const proof = await keys.proveHandle({ keyId: newest.keyId });
-    return proof.kind === 'proved' ? proof.uri !== newest.resident[gateway] : proof.kind === 'lacking';
+    const result = await keys.testHsmKey({ keyId: newest.keyId });
+    return result.kind === 'proved' ? result.uri !== newest.resident[gateway] : result.kind === 'lacking';
   }
 
   return {

@@ -87,7 +87,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
   return {
     async read(): Promise<ResidentKeys> {
       const names = new Map((await gatewaysOf(deps)).map(({ node, name }) => [node, name]));
-      const use = deps.past ? null : await keys.residentUse({}).catch(() => null);
+      const use = deps.past ? null : await keys.hsmKeyUsage({}).catch(() => null);
       const requests = use?.asked.map((item) => ({
         ...item,
         gateway: names.get(item.gateway) ?? item.gateway,

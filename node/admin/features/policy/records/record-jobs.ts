@@ -47,7 +47,7 @@ export async function runRecordJob(job: RecordJob, layout: ReadLayout): Promise<
   }
   const keys = decisionKeysClient(layout);
   const linesOf = ({ path }: RecordFile): Promise<string[]> =>
-    linesOfRecords(path, (box) => keys.openRecords({ box }));
+    linesOfRecords(path, (box) => keys.openDecisionFileKey({ box }));
   try {
     const files = recordFilesIn(layout.decisions);
     return job.do === 'find'

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { placeOf } from '#domain/admin/backup/backup-plan.ts';
+import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
@@ -81,7 +81,12 @@ export class BackupRunner {
     let madeAtMs = by.atMs; // Backup names have a resolution of one second.
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
     const name = backupName(node, madeAtMs);
-    const command = { type: 'BeginBackup', gateway, keys: plan.keys, place: placeOf(plan.target) } as const;
+    const command = {
+      type: 'BeginBackup',
+      gateway,
+      keys: plan.keys,
+      place: targetLocation(plan.target),
+    } as const;
     await perform(deps, backupDecider, backupStream(name), command, by);
     const onProgress = (progress: BackupProgress): void => {
       this.progress = progress;

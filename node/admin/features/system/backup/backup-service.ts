@@ -6,7 +6,7 @@ import {
   type BackupPlan,
   type BackupTarget,
   backupPlanDecider,
-  placeOf,
+  targetLocation,
 } from '#domain/admin/backup/backup-plan.ts';
 import { isAgePublicKey } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
@@ -99,7 +99,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
   const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
   const record = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
   // The holder of a new backup key gains access to every private key on the gateway.
-  const about = { backupKeys: keys.join(', '), backupPlace: placeOf(target) };
+  const about = { backupKeys: keys.join(', '), backupPlace: targetLocation(target) };
   if (keys.every((key) => known?.keys.includes(key))) await record();
   else await withApproval(deps, { act: 'export-private-key', about }, by, record);
 }

@@ -102,6 +102,8 @@ export interface Finding {
 export function found(code: Finding['code'], name = '', observed = ''): Finding {
   const [tone, template] = FINDINGS[code];
   const detail = observed.slice(0, DETAIL_CHARS_MAX).replace(/\p{Cc}+/gu, ' ');
-  const text = template.replace(/\{\{(name|detail)\}\}/g, (_, place) => (place === 'name' ? name : detail));
+  const text = template.replace(/\{\{(name|detail)\}\}/g, (_, placeholder) =>
+    placeholder === 'name' ? name : detail,
+  );
   return { code, tone, name, detail, text };
 }

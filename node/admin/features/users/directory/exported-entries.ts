@@ -10,13 +10,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';
-import {
-  findByAccount,
-  findByAddress,
-  findGroupByName,
-  type KnownNames,
-  type OwnGroups,
-} from './known-names.ts';
+import { findByAccount, findByDn, findGroupByName, type KnownNames, type OwnGroups } from './known-names.ts';
 
 type What = 'people' | 'groups';
 
@@ -140,8 +134,8 @@ function withMainAddress({ dn, attributes }: DirectoryEntry, ofTeams: ReadonlySe
   const mail = given.length < 2 ? given : given.toSorted((a, b) => isOfTeam(a) - isOfTeam(b));
   const written = proxyaddresses.map(textOf);
   const main = written.filter((value) => value.startsWith('SMTP:'));
-  const also = written.filter((value) => value.startsWith('smtp:'));
-  const addresses = [...main, ...mail.map((value) => `smtp:${textOf(value)}`), ...also];
+  const aliases = written.filter((value) => value.startsWith('smtp:'));
+  const addresses = [...main, ...mail.map((value) => `smtp:${textOf(value)}`), ...aliases];
   return {
     dn,
     attributes: {
@@ -162,12 +156,12 @@ const MEMBERS = ['member', 'uniquemember'];
 function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): DirectoryEntry[] {
   const own: OwnGroups = {
     byName: new Map(),
-    byPlace: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
-    placed: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
+    byDn: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
+    withDn: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
   };
   const isKnown = (value: Uint8Array): boolean => {
     const name = textOf(value);
-    return (foreignId(name) ?? findByAddress(name, own, known) ?? findGroupByName(name, own, known)) !== null;
+    return (foreignId(name) ?? findByDn(name, own, known) ?? findGroupByName(name, own, known)) !== null;
   };
   return entries.map(({ dn, attributes }) => {
     const members = MEMBERS.map((name) => [name, (attributes[name] ?? []).filter(isKnown)] as const);

@@ -17,9 +17,9 @@ export interface OwnGroups {
   /** By `entryKey` of names and addresses. */
   readonly byName: ReadonlyMap<string, string>;
   /** By `distinguishedKey`. */
-  readonly byPlace: ReadonlyMap<string, string>;
+  readonly byDn: ReadonlyMap<string, string>;
   /** The `entryKey` of each group whose own row has its DN. */
-  readonly placed: ReadonlySet<string>;
+  readonly withDn: ReadonlySet<string>;
 }
 
 export interface Resolved {
@@ -64,9 +64,9 @@ export function findByAccount(key: string, known: KnownNames): Resolved | null {
 }
 
 /** The group or user with exactly this DN, in any spelling. */
-export function findByAddress(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
+export function findByDn(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const key = distinguishedKey(name);
-  const group = own.byPlace.get(key);
+  const group = own.byDn.get(key);
   if (group !== undefined) return { members: [group] };
   const people = known.peopleNamed(foreignId(name) ?? key);
   return allOf(name, people.length > 0 ? people : known.peopleNamed(name));
@@ -79,7 +79,7 @@ export function findByAddress(name: string, own: OwnGroups, known: KnownNames): 
 export function findGroupByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const common = commonName(name);
   if (!isDistinguishedName(name)) return null;
-  if (own.placed.has(entryKey(common)))
+  if (own.withDn.has(entryKey(common)))
     return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is a different entry` };
   if (!own.byName.has(entryKey(common)) && !known.isGroup(common)) return null;
   const group = own.byName.get(entryKey(common)) ?? common;

@@ -14,7 +14,7 @@ export interface LineProblem {
 interface Column {
   readonly title: string;
   readonly role: ColumnRole;
-  readonly place: number;
+  readonly index: number;
 }
 
 export interface Row {
@@ -35,9 +35,13 @@ const HEADER_SEARCH_ROWS = 30; // The header may follow other lines, such as the
 export function parseTable(input: readonly TableRow[], wanted: readonly string[]): ParsedTable {
   // Windows PowerShell writes its object type first.
   const rows = input.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
-  const also = new Set(wanted.map(normaliseHeader));
+  const extraHeaders = new Set(wanted.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>
-    cells.map((title, place) => ({ title: title.trim(), role: columnRoleOf(title, also), place }));
+    cells.map((title, index) => ({
+      title: title.trim(),
+      role: columnRoleOf(title, extraHeaders),
+      index,
+    }));
   const at = rows.slice(0, HEADER_SEARCH_ROWS).findIndex(({ cells }) => isHeaderRow(columnsOf(cells)));
   if (at < 0)
     throw new AdminRefusal(
@@ -55,8 +59,8 @@ export function parseTable(input: readonly TableRow[], wanted: readonly string[]
       });
       return [];
     }
-    for (const { title, place, role } of columns) {
-      if (role !== 'other' && isTypeName(cells[place] ?? '')) throw typeName(line, title, cells[place]!);
+    for (const { title, index, role } of columns) {
+      if (role !== 'other' && isTypeName(cells[index] ?? '')) throw typeName(line, title, cells[index]!);
     }
     return [{ line, cells: (...roles) => cellsOf(columns, cells, roles) }];
   });
@@ -67,8 +71,8 @@ const isHeaderRow = (columns: readonly Column[]): boolean =>
   columns.some(({ role }) => ['address', 'other-address', 'login', 'members'].includes(role));
 
 const cellsOf = (columns: readonly Column[], cells: readonly string[], roles: readonly ColumnRole[]) =>
-  columns.flatMap(({ title, place, role }) => {
-    const text = cells[place]?.trim() ?? '';
+  columns.flatMap(({ title, index, role }) => {
+    const text = cells[index]?.trim() ?? '';
     return text !== '' && roles.includes(role) ? [{ title, text }] : [];
   });
 

@@ -14,7 +14,7 @@ import { isDnHeader, normaliseHeader } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import {
   findByAccount,
-  findByAddress,
+  findByDn,
   findByName,
   findGroupByName,
   type KnownNames,
@@ -38,14 +38,14 @@ interface GroupRow {
 export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): ReadEntries {
   const hasMembers = columns.some(({ role }) => role === 'members');
   const problems: LineProblem[] = [];
-  const above = groupNames();
+  const parentNames = groupNames();
   const named = rows.map((row): GroupRow => {
     // If there is a members column, the address belongs to the group.
     const cells = hasMembers ? row.cells('address', 'other-address') : [];
     return { row, group: groupOf(row), addresses: cells.flatMap(({ text }) => addressesIn(text).addresses) };
   });
   const own = ownGroups(named);
-  const marks = new Map<string, string[]>();
+  const groupAddressAliases = new Map<string, string[]>();
   const found = new Map<string, { name: string; groups: Map<string, string> }>();
   const put = (name: string, group: string): void => {
     const entry = found.get(entryKey(name)) ?? { name, groups: new Map() };
@@ -59,10 +59,10 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
     }
     for (const address of addresses.filter((item) => item !== entryKey(group))) {
       put(address, group);
-      marks.set(address, [groupAddressKey(group)]);
+      groupAddressAliases.set(address, [groupAddressKey(group)]);
     }
     for (const { text } of row.cells('member-of'))
-      for (const upper of above.in(text, row.line)) put(group, upper);
+      for (const parent of parentNames.in(text, row.line)) put(group, parent);
     for (const { title, text } of row.cells(hasMembers ? 'members' : 'address')) {
       if (/;range=\d+-\d+$/i.test(title))
         problems.push({
@@ -77,32 +77,35 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
       }
     }
   }
+  // `also` holds an entry's aliases.
   const entries = [...found.values()].map(({ name, groups }) => {
-    return { name, also: marks.get(name) ?? [], attributes: {}, groups: [...groups.values()] };
+    return { name, also: groupAddressAliases.get(name) ?? [], attributes: {}, groups: [...groups.values()] };
   });
-  return { entries, problems: [...problems, ...above.problems], withoutAddress: 0 };
+  return { entries, problems: [...problems, ...parentNames.problems], withoutAddress: 0 };
 }
 
 function ownGroups(named: readonly GroupRow[]): OwnGroups {
   const own = {
     byName: new Map<string, string>(),
-    byPlace: new Map<string, string>(),
-    placed: new Set<string>(),
+    byDn: new Map<string, string>(),
+    withDn: new Set<string>(),
   };
   for (const { row, group, addresses } of named) {
     if (group === null) continue;
     for (const address of addresses) own.byName.set(address, group);
     for (const { title, text } of row.cells('known-as'))
       if (!isDnHeader(title)) own.byName.set(entryKey(text), group);
-    for (const upper of row
+    for (const parent of row
       .cells('member-of')
       .flatMap(({ text }) => namesIn(text).filter(isDistinguishedName)))
-      if (!own.byPlace.has(distinguishedKey(upper)))
-        own.byPlace.set(distinguishedKey(upper), commonName(upper));
-    const places = [...row.cells('group'), ...row.cells('known-as').filter(({ title }) => isDnHeader(title))];
-    for (const place of places.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
-      own.byPlace.set(distinguishedKey(place), group);
-      own.placed.add(entryKey(group));
+      if (!own.byDn.has(distinguishedKey(parent))) own.byDn.set(distinguishedKey(parent), commonName(parent));
+    const dnCells = [
+      ...row.cells('group'),
+      ...row.cells('known-as').filter(({ title }) => isDnHeader(title)),
+    ];
+    for (const dn of dnCells.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
+      own.byDn.set(distinguishedKey(dn), group);
+      own.withDn.add(entryKey(group));
     }
   }
   // Set last, so that one group's alias cannot shadow another group's name.
@@ -130,7 +133,7 @@ function membersIn(cell: string, own: OwnGroups, known: KnownNames): Resolved[] 
   const resolved: Resolved[] = [];
   // A line that is a known DN is not split, whatever separators it contains.
   const rest = cell.split('\n').map((line) => {
-    const whole = line.includes('=') ? findByAddress(oneLine(line), own, known) : null;
+    const whole = line.includes('=') ? findByDn(oneLine(line), own, known) : null;
     if (whole) resolved.push(whole);
     return whole ? '' : line;
   });
@@ -141,9 +144,7 @@ function resolveMember(name: string, own: OwnGroups, known: KnownNames): Resolve
   if (/^uid=[^,]*$/i.test(name))
     return findByAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
   if (isDirectoryName(name))
-    return (
-      findByAddress(name, own, known) ?? findGroupByName(name, own, known) ?? unknownMember(commonName(name))
-    );
+    return findByDn(name, own, known) ?? findGroupByName(name, own, known) ?? unknownMember(commonName(name));
   if (!name.includes('@')) return findByName(name, own, known) ?? unknownMember(name);
   const group = own.byName.get(entryKey(name));
   if (group !== undefined) return { members: [group] };

@@ -81,11 +81,11 @@ export const serverOf = ({
   bytesMax: RESPONSE_BYTES_MAX,
 });
 
-/** `also` lists attributes that are read but are not columns of the file. */
+/** `extraAttributes` lists attributes that are read but are not columns of the file. */
 export async function searchServer(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: ServerRequest & { /** Limits the number of entries. */ readonly entriesMax?: number },
-  also: readonly string[] = [],
+  extraAttributes: readonly string[] = [],
 ): Promise<DirectoryResult> {
   const { what, columns, entriesMax, follow } = request;
   const common = { ...serverOf(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
@@ -93,7 +93,7 @@ export async function searchServer(
   if (typeof base !== 'string') return base;
   const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
-    ...[...EXPORTED[what], ...INTERNAL_ATTRIBUTES[what], ...also],
+    ...[...EXPORTED[what], ...INTERNAL_ATTRIBUTES[what], ...extraAttributes],
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
   const result = await fetch.searchDirectory({
@@ -121,13 +121,13 @@ export async function searchServer(
 const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
 
 /**
- * Reads the entries that have certificates, with only those and the `also` attributes. If the result is too large, the
+ * Reads the entries that have certificates, with only those and `extraAttributes`. If the result is too large, the
  * search is split by the first character of `mail`.
  */
 export async function searchCertificates(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: Omit<ServerRequest, 'what'>,
-  also: readonly string[],
+  extraAttributes: readonly string[],
 ): Promise<DirectoryResult> {
   const common = { ...serverOf(request), follow: request.follow, entriesMax: ENTRIES_MAX };
   const base = await baseOf(request.base, common, fetch);
@@ -137,7 +137,7 @@ export async function searchCertificates(
     fetch.searchDirectory({
       ...{ ...common, base, scope: 'sub', inPages: true },
       filter: `(&${people}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
-      attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...also],
+      attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...extraAttributes],
     });
   const whole = await search('');
   if (whole.kind !== 'too-large') return whole;

@@ -60,7 +60,7 @@ function personalKeys(models: ReadModels, address: string): PersonalKeys {
 
 function addCertificates(models: ReadModels, address: string, found: PersonalKeys): void {
   const inDirectory = models.clientCertificates.of(address, models.directory);
-  for (const { facts, status, trust, origin, firstPosition } of models.certificates.naming(address)) {
+  for (const { facts, status, trust, origin, firstPosition } of models.certificates.withAddress(address)) {
     const { sha256, addresses, usages } = facts;
     if (usages.includes('ca') || inDirectory.includes(sha256)) continue;
     const others = othersNamed(models, addresses, address, firstPosition);
@@ -180,12 +180,12 @@ async function remainsOf(
     goes.mailbox !== undefined || (models.webmail.hasServers() && 'pdf-password' in goes),
   );
   addRemaining('mailbox-lock', goes.mailbox !== undefined);
-  const resident = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
-  const places = resident.flatMap(({ facts }) => {
+  const hsmKeys = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
+  const hsmLocations = hsmKeys.flatMap(({ facts }) => {
     const uris = Object.values(facts.resident ?? {});
     return uris.length > 0 ? uris : [facts.keyId];
   });
-  counted('hsm-key', resident.length, [...new Set(places)]);
+  counted('hsm-key', hsmKeys.length, [...new Set(hsmLocations)]);
   let exported = 0;
   for (const { facts } of keys.privateKeys) {
     const events = await ledger.readStream(exportStream(facts.keyId));

@@ -89,10 +89,10 @@ export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
   }
-  const place = (wanted: string | null): number =>
+  const rank = (wanted: string | null): number =>
     wanted === null ? -1 : addresses.findIndex((address) => addressKey(address) === addressKey(wanted));
-  const bound = place(from);
-  const at = bound >= 0 ? bound : place(sender);
+  const bound = rank(from);
+  const at = bound >= 0 ? bound : rank(sender);
   const first = addresses[at];
   const named = first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== at)];
   const known = { ...layer, signer: { ...layer.signer, addresses: named } };

@@ -1,8 +1,8 @@
 /** Marks copies sent to a cloud mail server, so that they are recognised if it routes them back to the gateway. */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
-import { makeMark } from '#domain/mail/cloud/loop-mark.ts';
+import { type CloudRouting, cloudDestinationOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { makeLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
@@ -29,14 +29,16 @@ async function marked(
   keys: Pick<KeysPort, 'mac'>,
 ): Promise<OutgoingCopy> {
   const { recipients } = copy.header.envelope;
-  const places = new Set(
-    recipients.flatMap(({ address, comesBack }) => (comesBack ? [] : (placeOf(address, routing) ?? []))),
+  const destinations = new Set(
+    recipients.flatMap(({ address, comesBack }) =>
+      comesBack ? [] : (cloudDestinationOf(address, routing) ?? []),
+    ),
   );
-  if (places.size === 0) return copy;
+  if (destinations.size === 0) return copy;
   const { header, pieces } = peekHeader(copy.pieces);
   const marks: Record<string, string> = {};
-  for (const place of header === null ? [] : places) {
-    marks[place] = await makeMark(place, header!, Date.now(), (data) =>
+  for (const destination of header === null ? [] : destinations) {
+    marks[destination] = await makeLoopMark(destination, header!, Date.now(), (data) =>
       keys.mac({ purpose: 'status-header', data }),
     );
   }

@@ -7,7 +7,11 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudPlace, type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import {
+  type CloudDestination,
+  type CloudRouting,
+  cloudDestinationOf,
+} from '#domain/mail/cloud/cloud-routes.ts';
 import { isMark } from '#domain/mail/cloud/loop-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { isAutomatic } from '#domain/mail/notice.ts';
@@ -85,13 +89,14 @@ async function passThroughReason(
     if (isAutomatic(fields)) return 'an automatic reply';
   }
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
-  const markAt = (place: CloudPlace): string | undefined =>
-    place.startsWith('in/') ? cloud.inMark : cloud.outMark;
+  const markAt = (destination: CloudDestination): string | undefined =>
+    destination.startsWith('in/') ? cloud.inMark : cloud.outMark;
   const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
-    const place = placeOf(address, routing);
+    const destination = cloudDestinationOf(address, routing);
     // Mail from one cloud server to another is a separate pass.
-    if (place === null || place.slice(place.indexOf('/') + 1) !== cloud.server) return false;
-    return isMark(markAt(place), place, fields, Date.now(), mac);
+    if (destination === null || destination.slice(destination.indexOf('/') + 1) !== cloud.server)
+      return false;
+    return isMark(markAt(destination), destination, fields, Date.now(), mac);
   };
   for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)

@@ -7,7 +7,7 @@
 
 import { withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { type CloudRouting, cloudDestinationOf } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import {
   type HeldRecipient,
@@ -241,7 +241,7 @@ function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
 export function withCloudSizeLimit(protector: Protector, routing: CloudRouting | undefined): Protector {
   if (!routing) return protector;
   return async (version, group, recipients) => {
-    const passesCloud = group.recipients.some(({ address }) => placeOf(address, routing) !== null);
+    const passesCloud = group.recipients.some(({ address }) => cloudDestinationOf(address, routing) !== null);
     const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
     if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
       return {

@@ -435,7 +435,7 @@ export class FencingWorld {
     );
     const holder = holders[this.random.next(Math.max(1, holders.length))];
     if (!this.#accepting || epoch === null || holder === undefined) return;
-    const id = `${node}.${gateway.ownSpool.namingEpoch()}.${String(this.#serial++).padStart(6, '0')}`;
+    const id = `${node}.${gateway.ownSpool.epochForNewIds()}.${String(this.#serial++).padStart(6, '0')}`;
     const answer = await this.ask(node, holder, (other) => {
       const refused = other.takeover.refusalOf(node, epoch);
       if (!refused) other.idsHeld(node, epoch).add(id);

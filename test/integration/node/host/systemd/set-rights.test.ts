@@ -143,7 +143,7 @@ describe('the data folder of a single-user version', {
   });
 
   it('is repaired after a recursive chmod and chown', () => {
-    const lock = put(join(layout.owners, 'ledger.lock'));
+    const lock = put(join(layout.processLocks, 'ledger.lock'));
     for (const change of [
       ['chmod', '-R', 'go-rwx'],
       ['chmod', '-R', 'o-rwx'],
@@ -160,14 +160,14 @@ describe('the data folder of a single-user version', {
   });
 
   it('returns a lock to its process, and removes links in its place', () => {
-    const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.owners, name));
+    const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.processLocks, name));
     assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
     setRights(layout, users);
     assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
   });
 
   it('is not overwritten by a process that finds a link in place of its record', () => {
-    symlinkSync(outside, join(layout.owners, 'fetch.json.tmp'));
+    symlinkSync(outside, join(layout.processLocks, 'fetch.json.tmp'));
     assert.ok(takeLock(layout.root, 'fetch', true));
     assert.equal(readFileSync(outside, 'utf8'), 'x');
   });

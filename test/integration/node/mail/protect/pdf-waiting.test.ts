@@ -217,7 +217,7 @@ describe('a password that is delivered by the messenger', () => {
       refused.headers['sealgate-order'],
       'a repeated order is known',
     );
-    const { publicKey } = await gateway.ports.keys.signOrder({ data: new Uint8Array(0) });
+    const { publicKey } = await gateway.ports.keys.signMessengerOrder({ data: new Uint8Array(0) });
     const key = createPublicKey({
       key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(publicKey).toString('base64url') },
       format: 'jwk',

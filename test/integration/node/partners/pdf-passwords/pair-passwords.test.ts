@@ -137,8 +137,8 @@ describe('the keys process', () => {
     const pair = newPair();
     await made(pair, 'gw.1.shown');
     const stream = pdfPairStream(pair.sender, pair.recipient);
-    const show = (showing: number): Promise<string> =>
-      gateway.ports.keys.showPdfPassword({ stream, showing });
+    const show = (shownVersion: number): Promise<string> =>
+      gateway.ports.keys.showPdfPassword({ stream, shownVersion });
     await assert.rejects(show(1), { code: 'no-such-key' });
     const look = async (reason: string, atMs: number): Promise<number> => {
       const command = { type: 'ShowPdfPassword', password: 1, at: atMs } as const;

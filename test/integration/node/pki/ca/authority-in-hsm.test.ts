@@ -152,15 +152,15 @@ describe('keys that another gateway has generated', () => {
       for (const event of await gateway.events()) ownKeys.apply(event);
     };
     const asked: string[] = [];
-    const proveHandle = (request: { keyId: string }) => {
+    const testHsmKey = (request: { keyId: string }) => {
       asked.push(request.keyId);
-      return gateway.ports.keys.proveHandle(request);
+      return gateway.ports.keys.testHsmKey(request);
     };
     let nowMs = AT;
     const identity = async () => ({ node: 'gateway-1', publicKey: new Uint8Array(32), clusterId: 'test' });
     const parts = {
       ledger: { ...gateway.ports.ledger, identity },
-      keys: { proveHandle },
+      keys: { testHsmKey },
       models: { ownKeys },
     };
     const search = handleSearch(parts, () => nowMs);

@@ -127,12 +127,12 @@ describe('post-quantum certificates', () => {
       listing.keys.map(({ problem }) => problem),
       [null, null],
     );
-    const place = { stream: `key/${randomUUID()}`, version: 1, kind: 'KeyImported' };
+    const eventRef = { stream: `key/${randomUUID()}`, version: 1, kind: 'KeyImported' };
     const back = await keys.importPkcs12({
       p12,
       password: 'for the test',
       subject: 'person/x@y.example',
-      place,
+      eventRef,
     });
     assert.deepEqual(
       Buffer.from(back.publicKey),

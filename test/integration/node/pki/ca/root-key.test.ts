@@ -86,5 +86,5 @@ describe("the root's private key", () => {
 const aKey = () => ({
   algorithm: { type: 'ec', curve: 'P-256' } as const,
   subject: 'authority/other',
-  place: { stream: 'key/other', version: 1, kind: 'KeyGenerated' },
+  eventRef: { stream: 'key/other', version: 1, kind: 'KeyGenerated' },
 });

@@ -17,9 +17,9 @@ import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
+  eventRefOf,
   type MemoryLedger,
   memoryLedger,
-  placeOf,
   type RunningKeys,
   recordKey,
   runningKeys,
@@ -61,9 +61,9 @@ describe('a gateway that has joined', () => {
     const made = await first.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
-      place: placeOf('k1'),
+      eventRef: eventRefOf('k1'),
     });
-    recordKey(ledger, placeOf('k1'), made.secret);
+    recordKey(ledger, eventRefOf('k1'), made.secret);
     const { layout, ledger: own, remove } = secondGateway();
     // It generates its node key on the first attempt, and the joining gateway sends the public half.
     await runKeys(layout, own, log).catch(() => {});
@@ -110,12 +110,12 @@ describe('a replaced cluster key', () => {
     const made = await keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
-      place: placeOf('k1'),
+      eventRef: eventRefOf('k1'),
     });
-    recordKey(own, placeOf('k1'), made.secret);
+    recordKey(own, eventRefOf('k1'), made.secret);
     await keys.nodeAuthorityKey({ authority: 'peer', series: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
-    await keys.signOrder({ data: tbs });
+    await keys.signMessengerOrder({ data: tbs });
     const protect = pdfKeysClient(running.layout);
     await protect.webmailNameKey({});
     protect.close();
@@ -196,12 +196,12 @@ describe('a replaced cluster key', () => {
       const running = await runningKeys(own);
       const { keys } = running;
       for (const name of ['a@x', 'b@x']) {
-        const place = placeOf(`key-of-${name.replace('@', '-')}`);
+        const eventRef = eventRefOf(`key-of-${name.replace('@', '-')}`);
         const subject = `person/${name}`;
         recordKey(
           own,
-          place,
-          (await keys.generate({ algorithm: { type: 'ed25519' }, subject, place })).secret,
+          eventRef,
+          (await keys.generate({ algorithm: { type: 'ed25519' }, subject, eventRef })).secret,
         );
       }
       const holders = [await holderOf(running)];

@@ -31,9 +31,9 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
+  eventRefOf,
   type MemoryLedger,
   memoryLedger,
-  placeOf,
   type RunningKeys,
   recordKey,
   runningKeys,
@@ -69,10 +69,10 @@ async function move(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
 }
 
 async function addKey(ledger: MemoryLedger, { keys }: RunningKeys, keyId: string) {
-  const place = placeOf(keyId);
+  const eventRef = eventRefOf(keyId);
   const subject = `person/${keyId}@x`;
-  const key = await keys.generate({ algorithm: { type: 'ed25519' }, subject, place });
-  recordKey(ledger, place, key.secret);
+  const key = await keys.generate({ algorithm: { type: 'ed25519' }, subject, eventRef });
+  recordKey(ledger, eventRef, key.secret);
   return createPublicKey({ key: Buffer.from(key.publicKey), format: 'der', type: 'spki' });
 }
 

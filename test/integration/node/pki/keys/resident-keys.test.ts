@@ -19,8 +19,8 @@ import type { MadeInHsm } from '#node/pki/keys/port.ts';
 import { HsmKeys, hsmKeyRef } from '#node/pki/keys/process/hsm-keys.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import {
+  eventRefOf,
   memoryLedger,
-  placeOf,
   type RunningKeys,
   recordResidentKey,
   runningKeys,
@@ -43,12 +43,12 @@ const ends: (() => unknown)[] = [];
 before(async () => {
   here = await runningKeys(ledger, module);
   there = await runningKeys(otherLedger);
-  const place = placeOf('resident');
-  made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, place });
+  const eventRef = eventRefOf('resident');
+  made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
   publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
   // Even before it is recorded, because its certificate is created first.
   await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
-  recordResidentKey(ledger, place, made);
+  recordResidentKey(ledger, eventRef, made);
   await here.restart();
 });
 after(async () => {
@@ -93,11 +93,11 @@ describe('a key in an HSM', () => {
   it('is waited for while the module is unavailable, and no other key signs instead', async () => {
     module.isAway = true;
     await assert.rejects(signedBy(here), { code: 'unavailable' });
-    const place = placeOf('another');
+    const eventRef = eventRefOf('another');
     const { secret } = await here.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/b@example.org',
-      place,
+      eventRef,
     });
     assert.ok(secret); // Operations that need no module continue.
     module.isAway = false;
@@ -105,18 +105,18 @@ describe('a key in an HSM', () => {
   });
 
   it('signs nothing with another key that the module has under its name', async () => {
-    const place = placeOf('restored');
-    const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, place });
-    recordResidentKey(ledger, place, { ...other, uri: made.uri });
+    const eventRef = eventRefOf('restored');
+    const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+    recordResidentKey(ledger, eventRef, { ...other, uri: made.uri });
     await here.restart();
     const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
     await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
   });
 
   it('is found when the token of a lost gateway is moved to this one', async () => {
-    const place = placeOf('moved');
-    const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, place });
-    recordResidentKey(ledger, place, { ...moved, gateway: 'gateway-gone' });
+    const eventRef = eventRefOf('moved');
+    const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, eventRef });
+    recordResidentKey(ledger, eventRef, { ...moved, gateway: 'gateway-gone' });
     await here.restart();
     const request = { keyId: 'moved', scheme: { scheme: 'ed25519' }, tbs: TBS } as const;
     assert.equal((await here.keys.sign(request)).length, 64);
@@ -184,26 +184,26 @@ describe('a cluster gateway that cannot reach the key', () => {
     assert.equal(await signedBy(there), true);
     await opens(there);
     const operations = 9; // Including the earlier attempt that found nobody.
-    assert.deepEqual(await there.keys.residentUse({}), { forwarded: { operations, failed: 1 }, asked: [] });
-    const { asked } = await here.keys.residentUse({});
+    assert.deepEqual(await there.keys.hsmKeyUsage({}), { forwarded: { operations, failed: 1 }, asked: [] });
+    const { asked } = await here.keys.hsmKeyUsage({});
     assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
   });
 
   it('also has keys generated there', async () => {
-    const place = placeOf('made-there');
+    const eventRef = eventRefOf('made-there');
     const { gateway, uri } = await there.keys.generateInHsm({
       algorithm: { type: 'ec', curve: 'P-256' },
-      place,
+      eventRef,
     });
     assert.deepEqual({ gateway, uri }, { gateway: 'gateway-1', uri: 'pkcs11:serial=1;id=made-there' });
   });
 
   it('cannot forward an operation with a key that is sealed in the log', async () => {
-    const place = placeOf('sealed');
+    const eventRef = eventRefOf('sealed');
     await here.keys.generate({
       algorithm: { type: 'rsa', bits: 2048 },
       subject: 'person/c@example.org',
-      place,
+      eventRef,
     });
     const operation = { do: 'sign', keyId: 'sealed', scheme: PKCS1, tbs: TBS } as const;
     await assert.rejects(requestHsmOperation(client, ['gateway-1'], { gateways: null, operation }), {

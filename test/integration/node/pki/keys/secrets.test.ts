@@ -8,9 +8,9 @@ import { keysClient } from '#node/pki/keys/client.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
+  eventRefOf,
   type MemoryLedger,
   memoryLedger,
-  placeOf,
   type RunningKeys,
   recordKey,
   runningKeys,
@@ -40,9 +40,9 @@ describe('secrets of the keys process', () => {
     const made = await gateway.keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
       subject: SUBJECT,
-      place: placeOf(keyId),
+      eventRef: eventRefOf(keyId),
     });
-    recordKey(ledger, placeOf(keyId), made.secret);
+    recordKey(ledger, eventRefOf(keyId), made.secret);
     return { privateKey, made };
   }
 
@@ -52,10 +52,10 @@ describe('secrets of the keys process', () => {
       userId: { name: 'Alice', address: 'alice@example.org' },
       algorithm: 'curve25519',
       subject: SUBJECT,
-      place: placeOf('canary-pgp'),
+      eventRef: eventRefOf('canary-pgp'),
       expiresInSeconds: 0,
     });
-    recordKey(ledger, placeOf('canary-pgp'), openPgp.secret);
+    recordKey(ledger, eventRefOf('canary-pgp'), openPgp.secret);
     const { d, p, q } = privateKey.export({ format: 'jwk' });
     const canaries = [d, p, q].map((part) => Buffer.from(part as string, 'base64url'));
     const node = createPrivateKey(readFileSync(join(gateway.layout.keys, 'node.key')));
@@ -102,17 +102,17 @@ describe('secrets of the keys process', () => {
 
   it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
     const { made } = await imported('original');
-    recordKey(ledger, placeOf('moved'), made.secret);
-    recordKey(ledger, { ...placeOf('original'), kind: 'KeyImported' }, made.secret);
+    recordKey(ledger, eventRefOf('moved'), made.secret);
+    recordKey(ledger, { ...eventRefOf('original'), kind: 'KeyImported' }, made.secret);
     await gateway.restart();
     for (const keyId of ['moved', 'original']) {
       await assert.rejects(gateway.keys.sign({ keyId, scheme, tbs }), { code: 'malformed' });
     }
-    recordKey(ledger, placeOf('original'), made.secret);
+    recordKey(ledger, eventRefOf('original'), made.secret);
     await gateway.keys.sign({ keyId: 'original', scheme, tbs });
     const dataKey = ledger.values.get(`data-key/${SUBJECT}`) as Uint8Array;
     ledger.values.set('data-key/person/bob@example.org', dataKey);
-    recordKey(ledger, placeOf('original'), { ...made.secret, subject: 'person/bob@example.org' });
+    recordKey(ledger, eventRefOf('original'), { ...made.secret, subject: 'person/bob@example.org' });
     await gateway.restart();
     await assert.rejects(gateway.keys.sign({ keyId: 'original', scheme, tbs }), { code: 'unavailable' });
   });

@@ -9,7 +9,7 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
-import type { GeneratedKey, SecretPlace } from '#node/pki/keys/port.ts';
+import type { GeneratedKey, SecretEventRef } from '#node/pki/keys/port.ts';
 import { start } from '#node/pki/keys/process/start.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
@@ -38,7 +38,7 @@ describe('keys and ledger together', () => {
     await ledger.dispose();
   });
 
-  async function record(made: GeneratedKey, place: SecretPlace): Promise<void> {
+  async function record(made: GeneratedKey, eventRef: SecretEventRef): Promise<void> {
     const event = encodeEvent(keyRecordDecider, {
       type: 'KeyImported',
       keyId: made.keyId,
@@ -50,20 +50,27 @@ describe('keys and ledger together', () => {
       origin: 'pkcs8',
       at: 1,
     });
-    const draft = { id: randomUUID(), stream: place.stream, atMs: 1, actor: 'system', reason: '', ...event };
-    await ledger.client().append([draft], { stream: place.stream, version: 0 });
+    const draft = {
+      id: randomUUID(),
+      stream: eventRef.stream,
+      atMs: 1,
+      actor: 'system',
+      reason: '',
+      ...event,
+    };
+    await ledger.client().append([draft], { stream: eventRef.stream, version: 0 });
   }
 
   it('a key that is recorded as the domain records it still signs after both restart', async () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const keyId = randomUUID();
-    const place = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
+    const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
     const made = await keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
       subject: 'person/alice@example.org',
-      place,
+      eventRef,
     });
-    await record(made, place);
+    await record(made, eventRef);
     const publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
     await running.stop();
     await ledger.stop();
@@ -95,8 +102,8 @@ describe('keys and ledger together', () => {
 
   it('a key that was never recorded is forgotten at the next start', async () => {
     const keyId = randomUUID();
-    const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-    const request = { algorithm: { type: 'ed25519' } as const, subject: 'authority/1', place };
+    const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
+    const request = { algorithm: { type: 'ed25519' } as const, subject: 'authority/1', eventRef };
     await keys.generate(request);
     const ed25519 = { scheme: 'ed25519' } as const;
     assert.equal((await keys.sign({ keyId, scheme: ed25519, tbs })).length, 64);

@@ -61,7 +61,7 @@ export async function testServer(
   let settings: SharedSettings | null = null;
   const server = await startLinkServer({
     pageEndsAtMs: () => null,
-    ...{ address, port, identity, failed, store, posts, log, freeBytesMin },
+    ...{ address, port, identity, failed, store, outbox: posts, log, freeBytesMin },
     pairing: openPairing(folder, Date.now),
     sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
     time: gatewayTime(),
@@ -123,8 +123,8 @@ export async function testCourier(
   folder = mkdtempSync(join(tmpdir(), 'sealgate-courier-')),
   gateway = 'one',
 ): Promise<TestCourier> {
-  const layout = { webmailPosts: join(folder, 'posts'), webmailState: join(folder, 'webmail.json') };
-  mkdirSync(layout.webmailPosts, { recursive: true });
+  const layout = { webmailSubmissions: join(folder, 'posts'), webmailState: join(folder, 'webmail.json') };
+  mkdirSync(layout.webmailSubmissions, { recursive: true });
   const back: string[] = [];
   const courier = await startWebmailPoller({
     ...{ layout, gateway, log, dial: dialHost, now: Date.now },
@@ -139,9 +139,9 @@ export async function testCourier(
       courier.update(file);
     },
     state: () => readWebmailState(layout),
-    posts: () => readdirSync(layout.webmailPosts).sort(),
+    posts: () => readdirSync(layout.webmailSubmissions).sort(),
     mark(name, end) {
-      const path = join(layout.webmailPosts, `${name}.sgf`);
+      const path = join(layout.webmailSubmissions, `${name}.sgf`);
       renameSync(path, `${path}.${end}`);
     },
     async again() {

@@ -108,7 +108,7 @@ export async function mailboxStage(): Promise<MailboxStage> {
     shared: () => shared,
     writeNote: (note) => void notes.push(note),
     receiver: submissionReceiver({
-      ...{ store, posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
+      ...{ store, outbox: posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
     }),
     isGatewayConnected: () => true,
     clockLateMs: () => CLOCK_LATE_MS,

@@ -7,7 +7,7 @@ import type { Draft, StoredEvent } from '#consensus/event-log.ts';
 import { canonicalJson, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
-import type { MadeInHsm, SecretPlace } from '#node/pki/keys/port.ts';
+import type { MadeInHsm, SecretEventRef } from '#node/pki/keys/port.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { type KeysLedger, type KeysToken, runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
@@ -72,33 +72,33 @@ export function memoryLedger(node = 'gateway-1', events: MemoryLedger['events'] 
 }
 
 /** Records the first event of a key's stream, as the domain does. */
-export const recordKey = (ledger: MemoryLedger, place: SecretPlace, secret: SealedSecret): void =>
-  recordFirst(ledger, place, { secret: recordSecret(secret) });
+export const recordKey = (ledger: MemoryLedger, eventRef: SecretEventRef, secret: SealedSecret): void =>
+  recordFirst(ledger, eventRef, { secret: recordSecret(secret) });
 
-export const recordResidentKey = (ledger: MemoryLedger, place: SecretPlace, made: MadeInHsm): void =>
-  recordFirst(ledger, place, {
+export const recordResidentKey = (ledger: MemoryLedger, eventRef: SecretEventRef, made: MadeInHsm): void =>
+  recordFirst(ledger, eventRef, {
     publicKey: toBase64Url(made.publicKey),
     resident: { [made.gateway]: made.uri },
   });
 
-function recordFirst(ledger: MemoryLedger, place: SecretPlace, facts: object): void {
-  const keyId = place.stream.slice('key/'.length);
+function recordFirst(ledger: MemoryLedger, eventRef: SecretEventRef, facts: object): void {
+  const keyId = eventRef.stream.slice('key/'.length);
   const event: StoredEvent = {
     id: keyId,
-    stream: place.stream,
-    kind: place.kind,
+    stream: eventRef.stream,
+    kind: eventRef.kind,
     schema: 1,
     atMs: 0,
     actor: 'system',
     reason: '',
-    payload: canonicalJson({ type: place.kind, keyId, ...facts }),
+    payload: canonicalJson({ type: eventRef.kind, keyId, ...facts }),
     ...UNSIGNED,
-    version: place.version,
+    version: eventRef.version,
   };
-  ledger.events.set(place.stream, [event]);
+  ledger.events.set(eventRef.stream, [event]);
 }
 
-export const placeOf = (keyId: string): SecretPlace => ({
+export const eventRefOf = (keyId: string): SecretEventRef => ({
   stream: `key/${keyId}`,
   version: 1,
   kind: 'KeyGenerated',

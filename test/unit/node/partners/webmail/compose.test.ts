@@ -151,7 +151,7 @@ describe('a message sealed by a session', () => {
   let root: string;
   let session: string;
   let store: MailboxStore;
-  let posts: Outbox;
+  let outbox: Outbox;
   let calls: ReturnType<ReturnType<typeof submissionReceiver>>;
 
   before(async () => {
@@ -159,10 +159,10 @@ describe('a message sealed by a session', () => {
     session = join(root, 'session');
     for (const to of ['post', 'own']) mkdirSync(join(session, to, 'ready'), { recursive: true });
     store = await MailboxStore.open(join(root, 'store'), 0);
-    posts = openOutbox(join(root, 'posts'));
+    outbox = openOutbox(join(root, 'posts'));
     const ports = {
       store,
-      posts,
+      outbox,
       scratch: join(root, 'store', 'incoming'),
       freeBytesMin: 0,
       log: pino({ level: 'silent' }),
@@ -184,14 +184,14 @@ describe('a message sealed by a session', () => {
 
   it('is sent once, however often the form is submitted, and is kept until a gateway has it', async () => {
     const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
-    while (posts.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
+    while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.waiting({}), [id]);
-    for (const { name } of posts.list()) posts.taken(name);
+    for (const { name } of outbox.list()) outbox.taken(name);
     assert.deepEqual(await Promise.all(both), [true, true]);
     assert.deepEqual(calls.waiting({}), []);
     assert.equal((await store.items(mailbox)).length, 1);
     assert.equal(await calls.send({ id, upload: uploaded('x') }), true);
-    assert.deepEqual(posts.list(), []);
+    assert.deepEqual(outbox.list(), []);
     assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
   });
 

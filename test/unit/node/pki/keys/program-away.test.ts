@@ -7,8 +7,9 @@ import type { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 
 it('an OpenPGP key is not reported as malformed while its parser cannot be loaded', async () => {
   const keys = new KeyCache({ readStream: async () => [] }, {} as VaultKeys);
-  const place = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
-  const seal = (): Promise<unknown> => keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', place);
+  const eventRef = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
+  const seal = (): Promise<unknown> =>
+    keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', eventRef);
   const away = registerHooks({
     resolve: (name, context, next) => next(name.replace('openpgp-keys', 'replaced'), context),
   });

@@ -23,7 +23,7 @@ import {
   make,
   root,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { placeOf, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
+import { eventRefOf, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
 
 const top = root();
 const KEMS = ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024'] as const;
@@ -111,7 +111,11 @@ describe('the keys process', () => {
       const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
       const imported = async (key: KeyObject, keyId: string): Promise<void> => {
         const pkcs8 = key.export({ format: 'der', type: 'pkcs8' });
-        await keys.importPrivateKey({ pkcs8, subject: 'person/alice@example.org', place: placeOf(keyId) });
+        await keys.importPrivateKey({
+          pkcs8,
+          subject: 'person/alice@example.org',
+          eventRef: eventRefOf(keyId),
+        });
       };
       const kem = pair('ml-kem-768');
       await imported(kem.privateKey, 'kem');

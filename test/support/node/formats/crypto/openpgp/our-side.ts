@@ -4,8 +4,8 @@ import type { OpenRequest, OwnKey } from '#node/formats/crypto/openpgp/open.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import type { FindSigners, VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import {
+  eventRefOf,
   memoryLedger,
-  placeOf,
   type RunningKeys,
   recordKey,
   runningKeys,
@@ -31,27 +31,27 @@ export class OurSide {
   }
 
   async make(algorithm: 'curve25519' | 'rsa3072', address = 'alice@example.org'): Promise<OurKey> {
-    const place = placeOf(`ours-${++this.#count}`);
+    const eventRef = eventRefOf(`ours-${++this.#count}`);
     const made = await this.gateway.keys.generateOpenPgp({
       userId: { name: 'Alice', address },
       algorithm,
       subject: `person/${address}`,
-      place,
+      eventRef,
       expiresInSeconds: 86_400,
     });
-    recordKey(this.#ledger, place, made.secret);
+    recordKey(this.#ledger, eventRef, made.secret);
     return made;
   }
 
   async import(secretKey: Uint8Array, passphrase = ''): Promise<OurKey> {
-    const place = placeOf(`ours-${++this.#count}`);
+    const eventRef = eventRefOf(`ours-${++this.#count}`);
     const made = await this.gateway.keys.importOpenPgp({
       secretKey,
       passphrase,
       subject: 'person/alice@example.org',
-      place,
+      eventRef,
     });
-    recordKey(this.#ledger, place, made.secret);
+    recordKey(this.#ledger, eventRef, made.secret);
     return made;
   }
 

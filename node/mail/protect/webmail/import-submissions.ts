@@ -48,19 +48,20 @@ const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 's
 const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
 const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
-export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
-  readonly layout: Pick<Layout, 'webmailPosts'>;
+export interface SubmissionPorts
+  extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
+  readonly layout: Pick<Layout, 'webmailSubmissions'>;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
+  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'idPrefix'>;
   readonly handleNote: NoteHandler;
   readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
 /** Returns a function that stops the import. */
-export function startPostImport(ports: PostPorts): () => Promise<void> {
-  const folder = ports.layout.webmailPosts;
+export function startSubmissionImport(ports: SubmissionPorts): () => Promise<void> {
+  const folder = ports.layout.webmailSubmissions;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let lastError = '';
 
@@ -108,7 +109,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
 }
 
 /** Throws for an unknown mailbox, with `too-early` while another gateway may only just have created it. */
-function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string): WebmailAccount {
+function accountOf({ models, nowMs }: SubmissionPorts, mailbox: string, path: string): WebmailAccount {
   const account = models.webmail.accountNamed(mailbox);
   if (account) return account;
   const isRecent = nowMs() - statSync(path).mtimeMs < UNKNOWN_MAILBOX_GRACE_MS;
@@ -120,7 +121,7 @@ class LogUnavailable extends Error {
   override readonly message = 'the event log is read-only';
 }
 
-async function importNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {
+async function importNote(ports: SubmissionPorts, path: string, isUnavailable: boolean): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
   const note = noteSchema.parse(file.header.told); // legacy name
@@ -129,7 +130,7 @@ async function importNote(ports: PostPorts, path: string, isUnavailable: boolean
 }
 
 async function importReply(
-  ports: PostPorts,
+  ports: SubmissionPorts,
   { id, mailbox }: { readonly id: string; readonly mailbox: string },
   path: string,
 ): Promise<void> {

@@ -15,16 +15,16 @@ import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
 const POLL_MS = 1000; // Batches changes to mailboxes.
-const POSTS_MAX = 500;
+const SUBMISSIONS_MAX = 500;
 
 const pollQuerySchema = z.object({
   gateway: z.string().min(1).max(100),
   mark: z.string().max(100).default(''),
 });
 
-export interface PostsDeps {
+export interface SubmissionsDeps {
   readonly store: MailboxStore;
-  readonly posts: Outbox;
+  readonly outbox: Outbox;
   readonly sweep: Pick<Sweep, 'lost'>;
   readonly freeBytesMin: number;
   /** When the public site's certificate expires, or null if this server has none. */
@@ -33,23 +33,23 @@ export interface PostsDeps {
 
 type Named = { Params: { name: string }; Querystring: { gateway?: string } };
 
-export function servePosts(
+export function serveSubmissions(
   app: FastifyInstance,
-  { store, posts, sweep, freeBytesMin, pageEndsAtMs }: PostsDeps,
+  { store, outbox, sweep, freeBytesMin, pageEndsAtMs }: SubmissionsDeps,
 ): void {
   let puts = 0;
-  posts.onPut(() => {
+  outbox.onPut(() => {
     puts += 1;
   });
   const startedAtMs = Date.now();
   const markNow = (): string => `${store.id} ${startedAtMs} ${store.last} ${puts}`;
 
   function pollResponse(): PollResponse {
-    const all = posts.list();
+    const all = outbox.list();
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
     return {
-      ...{ mark: markNow(), store: store.id, last: store.last, posts: all.slice(0, POSTS_MAX) },
+      ...{ mark: markNow(), store: store.id, last: store.last, posts: all.slice(0, SUBMISSIONS_MAX) },
       counts: {
         ...{ ...store.counts, posts: all.length, freeBytes, freeBytesMin },
         ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
@@ -71,30 +71,30 @@ export function servePosts(
       const poller = setInterval(() => {
         if (markNow() !== mark) end();
       }, POLL_MS);
-      const stopListening = posts.onPut(end);
+      const stopListening = outbox.onPut(end);
       reply.raw.once('close', end);
     });
   }
 
   app.get('/news', async ({ query }, reply) => {
     const { gateway, mark } = pollQuerySchema.parse(query);
-    posts.heard(gateway);
+    outbox.heard(gateway);
     if (mark === markNow()) await waitForChange(mark, reply);
     return pollResponse();
   });
 
   app.get<Named>('/posts/:name', async ({ params, query }, reply) => {
-    const path = posts.fetch(params.name, query.gateway ?? '');
+    const path = outbox.fetch(params.name, query.gateway ?? '');
     if (path === null) return reply.code(404).send();
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
   app.put<Named>('/posts/:name', async ({ params }, reply) => {
-    posts.kept(params.name);
+    outbox.kept(params.name);
     return reply.code(204).send();
   });
   app.delete<Named>('/posts/:name', async ({ params }, reply) => {
-    posts.taken(params.name);
+    outbox.taken(params.name);
     return reply.code(204).send();
   });
 }

@@ -1,6 +1,6 @@
 /**
  * Stores the items fetched from webmail servers. `protect` imports and renames them
- * (node/mail/protect/webmail/incoming-posts.ts).
+ * (node/mail/protect/webmail/import-submissions.ts).
  *
  *   <name>.sgf            waiting to be imported
  *   <name>.sgf.taken      imported; the server may delete its copy
@@ -19,10 +19,10 @@ const ENDED = /^(.+)\.sgf\.(taken|refused)$/;
 const REFUSED_KEPT_MS = 30 * 86_400_000;
 const MARK_KEPT_MS = 60_000; // A server's latest response may be out of date.
 
-export type PostState = 'absent' | 'waits' | 'taken' | 'refused';
+export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused';
 
-export interface PostsFolder {
-  stateOf(name: string): PostState;
+export interface SubmissionsFolder {
+  stateOf(name: string): SubmissionState;
   /** Durable once it resolves. */
   save(name: string, octets: Readable): Promise<void>;
   /** Call once the server has deleted its copy. */
@@ -33,9 +33,9 @@ export interface PostsFolder {
 }
 
 /** The item's name if the file is marked as imported or rejected; otherwise null. */
-export const endedPost = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
+export const finishedSubmission = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
 
-export async function openPostsFolder(folder: string): Promise<PostsFolder> {
+export async function openSubmissionsFolder(folder: string): Promise<SubmissionsFolder> {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const file of readdirSync(folder))
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });

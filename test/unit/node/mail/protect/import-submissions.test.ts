@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import { type PostPorts, startPostImport } from '#node/mail/protect/webmail/incoming-posts.ts';
+import {
+  type SubmissionPorts,
+  startSubmissionImport,
+} from '#node/mail/protect/webmail/import-submissions.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -28,15 +31,15 @@ it('sends sign-in codes while the log accepts no changes', async () => {
   const asked: string[] = [];
   let isAway = true;
   const key = boxPrivateKey(privateKey);
-  const stop = startPostImport({
-    ...{ layout: { webmailPosts: folder }, log: pino({ level: 'silent' }) },
+  const stop = startSubmissionImport({
+    ...{ layout: { webmailSubmissions: folder }, log: pino({ level: 'silent' }) },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { accountNamed: () => ({}) } },
     async handleNote({ note }: Note) {
       asked.push(note);
       if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },
-  } as unknown as PostPorts);
+  } as unknown as SubmissionPorts);
   const left = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
   await until(
     () => left().length === 2,
@@ -60,7 +63,10 @@ it('sets aside only submissions that are themselves invalid', async () => {
   mkdirSync(join(folder, nameOf('1'))); // Reading it fails as it would on a bad disk.
   writeFileSync(join(folder, nameOf('2')), 'no sealed file');
   const log = pino({ level: 'silent' });
-  const stop = startPostImport({ layout: { webmailPosts: folder }, log } as unknown as PostPorts);
+  const stop = startSubmissionImport({
+    layout: { webmailSubmissions: folder },
+    log,
+  } as unknown as SubmissionPorts);
   const found = (): string[] => readdirSync(folder).sort();
   await until(
     () => found().some((name) => name.endsWith('.refused')),

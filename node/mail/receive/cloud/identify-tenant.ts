@@ -11,7 +11,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { fieldsNamed, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import type { CloudOrigin, SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
+import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudPeer } from './cloud-servers.ts';
 
 /** The name in Exchange Online's client certificate, whichever CA issued it. */
@@ -21,16 +21,16 @@ const NONE: CloudRecognition = { kind: 'none' };
 
 const TENANT = 'x-ms-exchange-crosstenant-id';
 const AUTHENTICATED_AS = 'x-ms-exchange-crosstenant-authas';
-const FROM_INSIDE = MARKS.fromInside.toLowerCase();
-const FROM_OUTSIDE = MARKS.fromOutside.toLowerCase();
-const OUTGOING = MARKS.outgoing.toLowerCase();
-const INCOMING = MARKS.incoming.toLowerCase();
+const FROM_INSIDE = CLOUD_HEADERS.fromInside.toLowerCase();
+const FROM_OUTSIDE = CLOUD_HEADERS.fromOutside.toLowerCase();
+const OUTGOING = CLOUD_HEADERS.outgoing.toLowerCase();
+const INCOMING = CLOUD_HEADERS.incoming.toLowerCase();
 const SECRET = new Set([FROM_INSIDE, FROM_OUTSIDE, OUTGOING, INCOMING]);
 
-const MARK_CHARS_MAX = 200; // Our own marks are shorter.
+const LOOP_MARK_CHARS_MAX = 200; // Our own marks are shorter.
 const OWN_ROUNDS_MAX = 6; // Incoming, forwarded out, and a second pass of each.
 
-export interface CloudProof {
+export interface TenantIdentification {
   /** Null if the message is not from a known tenant. */
   readonly origin: CloudOrigin | null;
   /** The header without the secret fields. */
@@ -40,7 +40,11 @@ export interface CloudProof {
 }
 
 /** `header` is everything before the empty line. `hostname` is ours, as in our `Received` fields. */
-export function proveCloudMail(header: Buffer, connection: CloudConnection, hostname: string): CloudProof {
+export function identifyCloudTenant(
+  header: Buffer,
+  connection: CloudConnection,
+  hostname: string,
+): TenantIdentification {
   const parsed = parseHeader(header, 0);
   if (parsed === null) return { origin: null, header, isLoop: false };
   const by = `by ${hostname} with `;
@@ -59,8 +63,12 @@ function originOf(header: Header, { peers, isUnverified }: CloudConnection): Clo
   });
   const [only, ...others] = found;
   if (!only || others.length > 0) return null;
-  const marks = { out: markOf(header, OUTGOING), in: markOf(header, INCOMING) };
-  return { ...only, ...(marks.out && { outMark: marks.out }), ...(marks.in && { inMark: marks.in }) };
+  const loopMarks = { out: loopMarkOf(header, OUTGOING), in: loopMarkOf(header, INCOMING) };
+  return {
+    ...only,
+    ...(loopMarks.out && { outMark: loopMarks.out }),
+    ...(loopMarks.in && { inMark: loopMarks.in }),
+  };
 }
 
 /** The value of a field that occurs exactly once; otherwise null. */
@@ -80,15 +88,17 @@ function byGoogle(header: Header, { proofs }: CloudPeer): CloudOrigin['by'] | nu
   if (!only || others.length > 0) return null;
   const digest = createHash('sha256').update(only.value).digest();
   // Compares all of them in constant time.
-  const isProven = proofs.map((proof) => proof.length === digest.length && timingSafeEqual(proof, digest));
-  if (!isProven.includes(true)) return null;
+  const matches = proofs.map(
+    (expected) => expected.length === digest.length && timingSafeEqual(expected, digest),
+  );
+  if (!matches.includes(true)) return null;
   return only.key === FROM_INSIDE ? 'tenant' : 'stranger';
 }
 
 /** Extracts the MAC that follows the shared secrets. `protect` verifies it. */
-function markOf(header: Header, name: string): string | null {
+function loopMarkOf(header: Header, name: string): string | null {
   const mark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(onlyValue(header, name) ?? '')?.[1];
-  return mark !== undefined && mark.length <= MARK_CHARS_MAX ? mark : null;
+  return mark !== undefined && mark.length <= LOOP_MARK_CHARS_MAX ? mark : null;
 }
 
 function withoutSecrets(header: Buffer, { fields }: Header): Buffer {
@@ -119,7 +129,7 @@ export type CloudRecognition =
 
 /**
  * Checks whether a connection comes from a provider that hosts one of our mail servers. All its customers share the
- * addresses and the certificate, so only the header can identify the tenant (`proveCloudMail`).
+ * addresses and the certificate, so only the header can identify the tenant (`identifyCloudTenant`).
  */
 export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): CloudRecognition {
   if (peers.length === 0) return NONE;
@@ -131,9 +141,9 @@ export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): Clou
       : peers.filter(({ unverified }) => unverified.check(session.peerAddress, family));
   const [first] = candidates;
   if (!first) return NONE;
-  const proven = candidates.filter(({ kind }) => connectionProblem(kind, session) === null);
-  if (proven.length > 0)
-    return { kind: 'cloud', connection: { peers: proven, isUnverified: verifiedPeers.length === 0 } };
+  const verified = candidates.filter(({ kind }) => connectionProblem(kind, session) === null);
+  if (verified.length > 0)
+    return { kind: 'cloud', connection: { peers: verified, isUnverified: verifiedPeers.length === 0 } };
   return { kind: 'doubtful', server: first.name, problem: connectionProblem(first.kind, session) ?? '' };
 }
 

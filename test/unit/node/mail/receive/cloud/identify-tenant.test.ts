@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
-import { proveCloudMail, recogniseCloud } from '#node/mail/receive/cloud/cloud-proof.ts';
 import type { CloudPeer } from '#node/mail/receive/cloud/cloud-servers.ts';
+import { identifyCloudTenant, recogniseCloud } from '#node/mail/receive/cloud/identify-tenant.ts';
 
 const listOf = (...addresses: string[]): BlockList => {
   const list = new BlockList();
@@ -61,7 +61,7 @@ describe('a connection from a cloud', () => {
 
 describe('a message from a cloud', () => {
   const proven = (peer: CloudPeer, lines: readonly string[], isUnverified = false) =>
-    proveCloudMail(
+    identifyCloudTenant(
       Buffer.from([...lines, 'Subject: x', ''].join('\r\n')),
       { peers: [peer], isUnverified },
       'gate.example',
