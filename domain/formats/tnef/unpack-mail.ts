@@ -6,21 +6,27 @@
  * read, it is left as it is. Signed or encrypted content is not unpacked.
  */
 import { Buffer } from 'node:buffer';
-import { HeaderFieldRefused, fieldsNamed, firstValue, structuredField, type Header } from '#domain/formats/mime/header.ts';
-import { TnefError } from './byte-cursor.ts';
-import { alternative, mixed, partsOf, type Part, type PartSettings } from './outlook-parts.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { isWinmail } from '#domain/formats/mime/attachment.ts';
+import {
+  fieldsNamed,
+  firstValue,
+  type Header,
+  HeaderFieldRefused,
+  structuredField,
+} from '#domain/formats/mime/header.ts';
+import { joinOctets, type Octets, replayed, windowOf } from '#domain/formats/mime/octets.ts';
+import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { hasSameText, isBlankText, textBefore } from './same-text.ts';
-import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
-import { isWinmail } from '#domain/formats/mime/attachment.ts';
-import { joinOctets, replayed, type Octets, windowOf } from '#domain/formats/mime/octets.ts';
-import { messageFields } from '#domain/formats/mime/split-header.ts';
+import { TnefError } from './byte-cursor.ts';
+import type { MailParticipants } from './meeting.ts';
 import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
-import { parseAddressList } from '#domain/formats/address/address-list.ts';
-import { type MailParticipants } from './meeting.ts';
-import { type OutlookMessage } from './outlook-message.ts';
+import type { OutlookMessage } from './outlook-message.ts';
+import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
+import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
+import { hasSameText, isBlankText, textBefore } from './same-text.ts';
 
 /** The file is decoded in memory. This is twice the message size limit of most servers. */
 const TNEF_OCTETS_MAX = 50_000_000;
