@@ -104,10 +104,10 @@ function crlConcerns(
   nowMs: number,
 ): AuthorityConcern[] {
   if (!crl) return [];
-  const about = { name: facts.subject, untilMs: crl.nextUpdate };
-  if (keyIsAway && crlIsDue) return [{ code: 'authority-list-incomplete', ...about }];
+  const details = { name: facts.subject, untilMs: crl.nextUpdate };
+  if (keyIsAway && crlIsDue) return [{ code: 'authority-list-incomplete', ...details }];
   const warningMs = keyIsAway ? OFFLINE_CRL_WARNING_MS : CRL_WARNING_MS;
-  return crl.nextUpdate < nowMs + warningMs ? [{ code: 'authority-list-ending', ...about }] : [];
+  return crl.nextUpdate < nowMs + warningMs ? [{ code: 'authority-list-ending', ...details }] : [];
 }
 
 function expiryConcerns({ facts }: ActiveAuthority, nowMs: number): AuthorityConcern[] {

@@ -9,7 +9,7 @@ import { BACKUP_STREAMS, type BackupRun, backupDecider, hasPassed } from '#domai
 import { evolve, StateProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-const RUNS_KEPT = 60; // Per gateway: two months of daily backups. The log has them all.
+const RUNS_MAX = 60; // Per gateway: two months of daily backups. The log has them all.
 
 export interface NamedRun extends BackupRun {
   readonly name: string;
@@ -37,9 +37,9 @@ export class BackupsProjection extends StateProjection<Saved> {
     if (at >= 0) this.state = { planned, runs: runs.with(at, { ...run, name }) };
     else {
       const tested = this.lastTested(run.gateway);
-      const dropped = this.of(run.gateway).slice(RUNS_KEPT - 1);
-      const kept = runs.filter((item) => item === tested || !dropped.includes(item));
-      this.state = { planned, runs: [{ ...run, name }, ...kept] };
+      const dropped = this.of(run.gateway).slice(RUNS_MAX - 1);
+      const retained = runs.filter((item) => item === tested || !dropped.includes(item));
+      this.state = { planned, runs: [{ ...run, name }, ...retained] };
     }
   }
 

@@ -84,27 +84,27 @@ export type CertificateRow = Exclude<Certificate, { status: 'absent' }> & {
 };
 
 /** The fields that thousands of rows share, stored once. */
-type Kind = Pick<CertificateRow, 'status' | 'origin' | 'authorityId' | 'trust' | 'importedBy'> &
+type SharedFields = Pick<CertificateRow, 'status' | 'origin' | 'authorityId' | 'trust' | 'importedBy'> &
   Pick<CertificateFacts, 'issuer' | 'usages'>;
 
 /** The fields that few rows have. */
-interface Rare extends Pick<CertificateRow, 'revocation'>, Pick<CertificateFacts, 'keyId'> {
+interface SparseFields extends Pick<CertificateRow, 'revocation'>, Pick<CertificateFacts, 'keyId'> {
   /** Kept in memory for CAs, because path building reads them all. */
   readonly der: string | null;
 }
 
-const NOTHING_RARE: Rare = { revocation: null, keyId: null, der: null };
+const NO_SPARSE_FIELDS: SparseFields = { revocation: null, keyId: null, der: null };
 
 export interface SavedTable {
   readonly names: Uint8Array;
   readonly numbers: Float64Array;
-  readonly kinds: readonly Kind[];
-  readonly rare: ReadonlyMap<number, Rare>;
+  readonly kinds: readonly SharedFields[];
+  readonly rare: ReadonlyMap<number, SparseFields>;
 }
 
 const ROWS_MIN = 256;
 /** The offset of each number within a row. */
-const AT = {
+const OFFSETS = {
   firstPosition: 0,
   trustSince: 1,
   notBefore: 2,
@@ -113,16 +113,16 @@ const AT = {
   text: 5,
   kind: 6,
 } as const;
-const NUMBERS = 7;
+const NUMBERS_PER_ROW = 7;
 
 export class CertificateTable {
   readonly #texts: TextStore;
   /** Per row: fingerprint, public key digest, serial number, subject, addresses. */
   readonly #names = new PackedTexts();
-  #numbers = new Float64Array(NUMBERS * ROWS_MIN);
-  #kinds: Kind[] = [];
-  readonly #kindNumbers = new Map<string, number>();
-  #rare = new Map<number, Rare>();
+  #numbers = new Float64Array(NUMBERS_PER_ROW * ROWS_MIN);
+  #sharedFields: SharedFields[] = [];
+  readonly #sharedFieldIndexes = new Map<string, number>();
+  #sparseFields = new Map<number, SparseFields>();
   #size = 0;
 
   constructor(texts: TextStore) {
@@ -137,7 +137,7 @@ export class CertificateTable {
   add(known: CertificateRow): number {
     const { sha256, publicKeySha256, serial, subject, addresses, usages, keyId, der } = known.facts;
     const row = this.#size++;
-    if (this.#numbers.length < this.#size * NUMBERS) {
+    if (this.#numbers.length < this.#size * NUMBERS_PER_ROW) {
       const grown = new Float64Array(this.#numbers.length * 2);
       grown.set(this.#numbers);
       this.#numbers = grown;
@@ -148,7 +148,7 @@ export class CertificateTable {
     this.#set(row, 'names', this.#names.add([sha256, publicKeySha256, serial], [subject, ...addresses]));
     this.#set(row, 'text', isAuthority ? -1 : this.#texts.put(der));
     if (keyId !== null || isAuthority)
-      this.#rare.set(row, { revocation: null, keyId, der: isAuthority ? der : null });
+      this.#sparseFields.set(row, { revocation: null, keyId, der: isAuthority ? der : null });
     this.change(row, known);
     return row;
   }
@@ -157,14 +157,15 @@ export class CertificateTable {
   change(row: number, known: CertificateRow): void {
     this.#set(row, 'firstPosition', Number(known.firstPosition));
     this.#set(row, 'trustSince', known.trustSince);
-    this.#set(row, 'kind', this.#kindOf(known));
+    this.#set(row, 'kind', this.#internSharedFields(known));
     const { revocation } = known;
-    if (revocation !== null) this.#rare.set(row, { ...(this.#rare.get(row) ?? NOTHING_RARE), revocation });
+    if (revocation !== null)
+      this.#sparseFields.set(row, { ...(this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS), revocation });
   }
 
   at(row: number): CertificateRow {
-    const { issuer, usages, ...kind } = this.#kinds[this.#get(row, 'kind')]!;
-    const { revocation, keyId, der } = this.#rare.get(row) ?? NOTHING_RARE;
+    const { issuer, usages, ...kind } = this.#sharedFields[this.#get(row, 'kind')]!;
+    const { revocation, keyId, der } = this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS;
     const names = this.#names.at(this.#get(row, 'names'));
     const [sha256, publicKeySha256, serial, subject] = names as [string, string, string, string];
     const facts = {
@@ -191,37 +192,37 @@ export class CertificateTable {
 
   /** Excludes the certificates' DER, which is in the text store. */
   save(): SavedTable {
-    const numbers = this.#numbers.subarray(0, this.#size * NUMBERS);
-    return { names: this.#names.save(), numbers, kinds: this.#kinds, rare: this.#rare };
+    const numbers = this.#numbers.subarray(0, this.#size * NUMBERS_PER_ROW);
+    return { names: this.#names.save(), numbers, kinds: this.#sharedFields, rare: this.#sparseFields };
   }
 
   restore({ names, numbers, kinds, rare }: SavedTable): void {
     this.#names.restore(names);
-    this.#numbers = new Float64Array(Math.max(numbers.length, NUMBERS * ROWS_MIN));
+    this.#numbers = new Float64Array(Math.max(numbers.length, NUMBERS_PER_ROW * ROWS_MIN));
     this.#numbers.set(numbers);
-    this.#size = numbers.length / NUMBERS;
-    this.#kinds = [...kinds];
-    this.#kindNumbers.clear();
-    for (const [number, kind] of kinds.entries()) this.#kindNumbers.set(JSON.stringify(kind), number);
-    this.#rare = new Map(rare);
+    this.#size = numbers.length / NUMBERS_PER_ROW;
+    this.#sharedFields = [...kinds];
+    this.#sharedFieldIndexes.clear();
+    for (const [number, kind] of kinds.entries()) this.#sharedFieldIndexes.set(JSON.stringify(kind), number);
+    this.#sparseFields = new Map(rare);
   }
 
-  #get(row: number, field: keyof typeof AT): number {
-    return this.#numbers[row * NUMBERS + AT[field]]!;
+  #get(row: number, field: keyof typeof OFFSETS): number {
+    return this.#numbers[row * NUMBERS_PER_ROW + OFFSETS[field]]!;
   }
 
-  #set(row: number, field: keyof typeof AT, value: number): void {
-    this.#numbers[row * NUMBERS + AT[field]] = value;
+  #set(row: number, field: keyof typeof OFFSETS, value: number): void {
+    this.#numbers[row * NUMBERS_PER_ROW + OFFSETS[field]] = value;
   }
 
-  #kindOf({ status, origin, authorityId, trust, importedBy, facts }: CertificateRow): number {
+  #internSharedFields({ status, origin, authorityId, trust, importedBy, facts }: CertificateRow): number {
     const { issuer, usages } = facts;
     const kind = { status, origin, authorityId, trust, importedBy, issuer, usages };
     const text = JSON.stringify(kind);
-    const known = this.#kindNumbers.get(text);
+    const known = this.#sharedFieldIndexes.get(text);
     if (known !== undefined) return known;
-    const number = this.#kinds.push(kind) - 1;
-    this.#kindNumbers.set(text, number);
+    const number = this.#sharedFields.push(kind) - 1;
+    this.#sharedFieldIndexes.set(text, number);
     return number;
   }
 }

@@ -4,7 +4,7 @@ import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
-import { type GroupPath, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { type GroupPath, groupCycles, groupPaths, withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
@@ -129,7 +129,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     if (this.rows.size === 0) return UNLISTED;
     const { entries, groups } = this.#lookUp(addresses);
     if (entries.length === 0 && groups.length === 0) return UNLISTED;
-    return { attributes: mergeAttributes(entries), groups: withGroupsAbove(groups, this.#groupsOf) };
+    return { attributes: mergeAttributes(entries), groups: withAncestorGroups(groups, this.#groupsOf) };
   }
 
   /** The groups of `about`, each with its membership path. */
@@ -273,7 +273,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
         .map(([, entry]) => entry),
     );
     const direct = new Set(people.flatMap((entry) => entry.groups));
-    this.#names = { groups: withGroupsAbove(direct, this.#groupsOf), attributes: mergeAttributes(people) };
+    this.#names = { groups: withAncestorGroups(direct, this.#groupsOf), attributes: mergeAttributes(people) };
     return this.#names;
   }
 

@@ -9,17 +9,17 @@ export class IdIndex {
 
   /** Appends `id`, which must not be present yet. */
   add(key: string, id: string): void {
-    const present = this.#ids.get(key);
-    if (Array.isArray(present) && present.length >= COPIED_MAX) present.push(id);
-    else this.#ids.set(key, present === undefined ? id : this.of(key).concat(id));
+    const existing = this.#ids.get(key);
+    if (Array.isArray(existing) && existing.length >= COPIED_MAX) existing.push(id);
+    else this.#ids.set(key, existing === undefined ? id : this.of(key).concat(id));
   }
 
   remove(key: string, id: string): void {
-    const present = this.of(key);
-    const at = present.indexOf(id);
+    const existing = this.of(key);
+    const at = existing.indexOf(id);
     if (at < 0) return;
-    if (present.length === 1) this.#ids.delete(key);
-    else this.#ids.set(key, present.length === 2 ? present[1 - at]! : present.toSpliced(at, 1));
+    if (existing.length === 1) this.#ids.delete(key);
+    else this.#ids.set(key, existing.length === 2 ? existing[1 - at]! : existing.toSpliced(at, 1));
   }
 
   /** In the order they were added. */

@@ -2,7 +2,7 @@
 import { revokedEntries } from '#domain/pki/certificates/authority.ts';
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
-import { markOf, type StateRow } from './state-row.ts';
+import { type StateRow, shortDigest } from './state-row.ts';
 
 export const KEY_ROWS = {
   certificates: (models) =>
@@ -30,7 +30,7 @@ export const KEY_ROWS = {
       expiresAtMs: facts.expiresAt,
       origin,
       trust: status,
-      keyMark: markOf(facts.publicKey),
+      keyMark: shortDigest(facts.publicKey),
     })),
   reach: (models) =>
     [...models.reach.all()].map(({ target, keys, mark }) => ({
@@ -56,7 +56,7 @@ export const KEY_ROWS = {
       fingerprint: facts.fingerprint ?? null,
       state: status,
       sinceMs: since,
-      keyMark: markOf(facts.publicKey),
+      keyMark: shortDigest(facts.publicKey),
       inHsmOf: facts.resident ? Object.keys(facts.resident) : null,
     })),
   authorities: (models) =>
@@ -78,13 +78,22 @@ export const KEY_ROWS = {
     }),
   timeStampServers: (models) =>
     models.timeStamps.servers.map(({ url, user, policy, trusted }) => {
-      return { id: url, user: user?.name ?? null, passwordMark: markOf(user?.password), policy, trusted };
+      return {
+        id: url,
+        user: user?.name ?? null,
+        passwordMark: shortDigest(user?.password),
+        policy,
+        trusted,
+      };
     }),
   externalIssuers: (models) =>
     models.externalIssuing.issuers.map(({ domain, protocol, url, user, trust, account, identity }) => {
       const contact = account && { contact: account.contact };
-      const marks = { passwordMark: markOf(user?.password), identityMark: markOf(identity?.certificate) };
-      return { id: domain, protocol, url, user: user?.name ?? null, ...marks, trust, ...contact };
+      const digests = {
+        passwordMark: shortDigest(user?.password),
+        identityMark: shortDigest(identity?.certificate),
+      };
+      return { id: domain, protocol, url, user: user?.name ?? null, ...digests, trust, ...contact };
     }),
   externalRequests: (models) =>
     [...models.externalIssuing.requests].map(([address, request]) => ({

@@ -1,7 +1,7 @@
 /** Operators with their roles and password hashes. Only sign-in reads the hashes. */
 
 import { type Operator, operatorDecider } from '#domain/admin/operators/operator.ts';
-import { ownRoleDecider } from '#domain/admin/operators/role.ts';
+import { customRoleDecider } from '#domain/admin/operators/role.ts';
 import { CategoryProjection, evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -27,9 +27,9 @@ export class OperatorsProjection extends TableProjection<KnownOperator> {
 }
 
 /** Custom roles and their permissions. */
-export class OwnRolesProjection extends CategoryProjection<readonly string[] | null> {
+export class CustomRolesProjection extends CategoryProjection<readonly string[] | null> {
   constructor() {
-    super('role', ownRoleDecider);
+    super('role', customRoleDecider);
   }
 
   get all(): ReadonlyMap<string, readonly string[]> {

@@ -56,12 +56,12 @@ const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
  * after older ones with two different keys.
  */
 function earliestCandidates(all: readonly KnownCertificate[]): KnownCertificate[] {
-  const kept: KnownCertificate[] = [];
+  const candidates: KnownCertificate[] = [];
   for (const item of all) {
-    const older = kept.filter(({ trustSince }) => trustSince <= item.trustSince);
-    if (!older.some((other) => isSameKey(other, item) || !isSameKey(other, older[0]!))) kept.push(item);
+    const older = candidates.filter(({ trustSince }) => trustSince <= item.trustSince);
+    if (!older.some((other) => isSameKey(other, item) || !isSameKey(other, older[0]!))) candidates.push(item);
   }
-  return kept;
+  return candidates;
 }
 
 function encryptsNow({ status, facts }: KnownCertificate, atMs: number): boolean {

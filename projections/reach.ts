@@ -1,7 +1,11 @@
 /** Operators' settings for addresses and domains: assigned keys and subaddress separators. */
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
-import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
+import {
+  type KeyAssignments,
+  keyAssignmentDecider,
+  withoutTag,
+} from '#domain/pki/partners/key-assignments.ts';
 import { CategoryProjection } from './folds.ts';
 
 export interface AssignedKey {
@@ -11,13 +15,13 @@ export interface AssignedKey {
   readonly since: number;
 }
 
-export class ReachProjection extends CategoryProjection<Reach> {
+export class KeyAssignmentsProjection extends CategoryProjection<KeyAssignments> {
   constructor() {
-    super('reach', reachDecider);
+    super('reach', keyAssignmentDecider);
   }
 
   /** The initial state if nothing has been recorded. */
-  of(target: string): Reach {
+  of(target: string): KeyAssignments {
     return this.stateOf(addressKey(target));
   }
 
@@ -40,7 +44,7 @@ export class ReachProjection extends CategoryProjection<Reach> {
       .map(({ target }) => target);
   }
 
-  all(): Iterable<Reach> {
+  all(): Iterable<KeyAssignments> {
     return this.rows.values();
   }
 }

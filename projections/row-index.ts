@@ -5,8 +5,8 @@
 
 const ENTRIES_MIN = 512; // Must be a power of two, as are all later sizes.
 /** The offset of each number within an entry. `before` links to the previous entry in the bucket. */
-const AT = { hash: 0, row: 1, before: 2 } as const;
-const NUMBERS = 3;
+const OFFSETS = { hash: 0, row: 1, before: 2 } as const;
+const NUMBERS_PER_ENTRY = 3;
 const NONE = -1;
 
 export interface SavedIndex {
@@ -16,16 +16,16 @@ export interface SavedIndex {
 }
 
 export class RowIndex {
-  #entries = new Int32Array(ENTRIES_MIN * NUMBERS);
+  #entries = new Int32Array(ENTRIES_MIN * NUMBERS_PER_ENTRY);
   /** The offset of each bucket's newest entry. */
   #newest = new Int32Array(ENTRIES_MIN).fill(NONE);
   #size = 0;
 
   add(key: string, row: number): void {
     if (this.#size === this.#newest.length) this.#grow();
-    const entry = this.#size++ * NUMBERS;
-    this.#entries[entry + AT.hash] = hashOf(key);
-    this.#entries[entry + AT.row] = row;
+    const entry = this.#size++ * NUMBERS_PER_ENTRY;
+    this.#entries[entry + OFFSETS.hash] = hashOf(key);
+    this.#entries[entry + OFFSETS.row] = row;
     this.#link(entry);
   }
 
@@ -44,9 +44,9 @@ export class RowIndex {
     const hash = hashOf(key);
     const entries = this.#entries;
     let entry = this.#newest[hash & (this.#newest.length - 1)]!;
-    for (; entry !== NONE; entry = entries[entry + AT.before]!)
-      if (entries[entry + AT.hash] === hash && matches(entries[entry + AT.row]!))
-        return entries[entry + AT.row]!;
+    for (; entry !== NONE; entry = entries[entry + OFFSETS.before]!)
+      if (entries[entry + OFFSETS.hash] === hash && matches(entries[entry + OFFSETS.row]!))
+        return entries[entry + OFFSETS.row]!;
     return null;
   }
 
@@ -61,8 +61,8 @@ export class RowIndex {
   }
 
   #link(entry: number): void {
-    const bucket = this.#entries[entry + AT.hash]! & (this.#newest.length - 1);
-    this.#entries[entry + AT.before] = this.#newest[bucket]!;
+    const bucket = this.#entries[entry + OFFSETS.hash]! & (this.#newest.length - 1);
+    this.#entries[entry + OFFSETS.before] = this.#newest[bucket]!;
     this.#newest[bucket] = entry;
   }
 
@@ -71,7 +71,7 @@ export class RowIndex {
     grown.set(this.#entries);
     this.#entries = grown;
     this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
-    for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS);
+    for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS_PER_ENTRY);
   }
 }
 

@@ -4,7 +4,7 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import type { ReadModels } from './read-models.ts';
 import type { SettingStreams } from './setting-streams.ts';
-import { markOf, type StateRow } from './state-row.ts';
+import { type StateRow, shortDigest } from './state-row.ts';
 
 /** Cached, because rows are requested after every event and a rule set may have thousands of rules. */
 const RULE_ROWS_CACHE = new WeakMap<RuleSet, readonly StateRow[]>();
@@ -22,10 +22,10 @@ function ruleRows(models: ReadModels): StateRow[] {
     const { rules } = published.book;
     const rows =
       RULE_ROWS_CACHE.get(published.book) ??
-      rules.map(({ name, ...rule }, place) => ({
+      rules.map(({ name, ...rule }, index) => ({
         ...rule,
         id: owner === null ? name : `${owner}: ${name}`,
-        follows: rules[place - 1]?.name ?? null,
+        follows: rules[index - 1]?.name ?? null,
       }));
     RULE_ROWS_CACHE.set(published.book, rows);
     return rows;
@@ -80,7 +80,7 @@ const PDF_AND_WEBMAIL_ROWS = {
         id: `template ${domain}`,
         ...settings,
         logo: logo?.type ?? null,
-        logoMark: markOf(logo?.base64),
+        logoMark: shortDigest(logo?.base64),
       };
     }),
   ],
@@ -149,7 +149,7 @@ export const SECTION_ROWS = {
         id: name,
         ...settings,
         user: user?.dn ?? null,
-        passwordMark: markOf(user?.password),
+        passwordMark: shortDigest(user?.password),
         seats: seats && (seats.groups.length > 0 ? seats.groups : 'everybody'),
         isStarted,
         condition: condition.kind,
@@ -175,7 +175,7 @@ export const SECTION_ROWS = {
       organisation: operator.organisation ?? null,
       state: operator.status,
       mustChange: operator.mustChange,
-      passwordMark: markOf(operator.passwordHash),
+      passwordMark: shortDigest(operator.passwordHash),
       ...factorsOf(models.signIn.credentialsOf(operator.operatorId)),
       createdAtMs: operator.createdAtMs,
     })),
@@ -189,7 +189,9 @@ export const SECTION_ROWS = {
       ...settings,
       passwords: passwords.map(({ setAt }) => setAt),
       certificates: certificates.map((item) => (item.by === 'name' ? item.name : item.sha256)),
-      authorityMarks: certificates.flatMap((item) => (item.by === 'name' ? [markOf(item.authority)] : [])),
+      authorityMarks: certificates.flatMap((item) =>
+        item.by === 'name' ? [shortDigest(item.authority)] : [],
+      ),
       isOn,
     })),
   cloudServers: (models) =>
@@ -197,11 +199,11 @@ export const SECTION_ROWS = {
       id: name,
       ...settings,
       user: user?.name ?? null,
-      passwordMark: markOf(user?.password),
+      passwordMark: shortDigest(user?.password),
       certificateNames: server.certificate?.names ?? [],
-      certificateMark: markOf(server.certificate?.certificate),
+      certificateMark: shortDigest(server.certificate?.certificate),
       wordMarks: Object.entries(server.words).map(([use, { now, before }]) => {
-        return { use, now: markOf(now.sealed), before: markOf(before?.sealed) };
+        return { use, now: shortDigest(now.sealed), before: shortDigest(before?.sealed) };
       }),
       testsPassed: server.passed,
       returns: server.returns,
@@ -237,7 +239,7 @@ export const SECTION_ROWS = {
       kind,
       target,
       least,
-      secretMark: markOf(sealed),
+      secretMark: shortDigest(sealed),
     })),
   erasures: (models) =>
     [...new Map(models.erasures.all().map((item) => [item.address, item])).values()].map(
@@ -250,7 +252,7 @@ export const SECTION_ROWS = {
   }) => [
     { id: 'policy', ...policy, breakGlass, usesAcknowledged: acknowledged.length },
     ...(provider
-      ? [{ ...provider, id: 'provider', secret: undefined, secretMark: markOf(provider.secret) }]
+      ? [{ ...provider, id: 'provider', secret: undefined, secretMark: shortDigest(provider.secret) }]
       : []),
   ],
   rules: ruleRows,
@@ -273,7 +275,10 @@ export const SECTION_ROWS = {
       ...source,
       id: name,
       place: i + 1,
-      ...('user' in source && { user: source.user?.dn ?? null, passwordMark: markOf(source.user?.password) }),
+      ...('user' in source && {
+        user: source.user?.dn ?? null,
+        passwordMark: shortDigest(source.user?.password),
+      }),
     })),
   ],
   gateways: (models) =>
@@ -287,7 +292,7 @@ const factorsOf = ({ app, passkeys, recovery, identity }: Credentials) => ({
   hasApp: app !== null,
   appAddedAtMs: app?.at ?? null,
   recoveryCodes: recovery.length,
-  recoveryMark: markOf(recovery.join()),
+  recoveryMark: shortDigest(recovery.join()),
   passkeys: passkeys.map(({ name }) => name),
   identity,
 });

@@ -21,7 +21,7 @@ import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-
 import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import { evolve, type Fold } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
-import { markOf, type StateRow } from './state-row.ts';
+import { type StateRow, shortDigest } from './state-row.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -54,7 +54,7 @@ const SETTINGS: readonly Setting[] = [
     const access = target.kind === 's3' && {
       region: target.region,
       accessKeyId: target.accessKeyId,
-      secretMark: markOf(target.secret),
+      secretMark: shortDigest(target.secret),
     };
     return { ...planned.plan, target: targetLocation(target), ...access };
   }),
@@ -68,8 +68,8 @@ const SETTINGS: readonly Setting[] = [
     tokens: tokens.map(({ node, token, wrappingKey, trusts }) => ({
       node,
       token,
-      keyMark: markOf(wrappingKey),
-      trusts: trusts.map(markOf),
+      keyMark: shortDigest(wrappingKey),
+      trusts: trusts.map(shortDigest),
     })),
   })),
   setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),

@@ -11,5 +11,5 @@ export interface StateRow {
  * A short digest of a long or sealed value, so that a diff shows that it was replaced. Never pass a plaintext secret:
  * only a sealed one, or a hash that is salted or of random text, which cannot be guessed.
  */
-export const markOf = (text: string | null | undefined): string | null =>
+export const shortDigest = (text: string | null | undefined): string | null =>
   text ? (hashOf(text) >>> 0).toString(16).padStart(8, '0') : null;

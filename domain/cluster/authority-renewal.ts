@@ -66,7 +66,7 @@ interface RenewingCluster extends RenewalState {
   readonly removed: readonly string[];
 }
 
-const NEXT: Readonly<Record<RenewalStep, Exclude<RenewalStep, 'trust'> | 'done'>> = {
+const NEXT_STEP: Readonly<Record<RenewalStep, Exclude<RenewalStep, 'trust'> | 'done'>> = {
   trust: 'issue',
   issue: 'retire',
   retire: 'done',
@@ -78,8 +78,8 @@ export function decideRenewal(command: RenewalCommand, cluster: RenewingCluster)
   const { at } = command;
   if (command.type === 'AnnounceAuthorities') {
     const { authorities, removals } = command;
-    const isWanted = renewal === null && cluster.authoritiesAreKnown && removals === cluster.removed.length;
-    return isWanted ? [{ type: 'NodeAuthoritiesAnnounced', authorities, at }] : [];
+    const isNeeded = renewal === null && cluster.authoritiesAreKnown && removals === cluster.removed.length;
+    return isNeeded ? [{ type: 'NodeAuthoritiesAnnounced', authorities, at }] : [];
   }
   const { node, step } = command;
   if (!members.some((member) => member.node === node)) return null;
@@ -95,7 +95,7 @@ export function advance(
   at: Instant,
 ): RenewalEvent[] {
   if (renewal === null || !members.every(({ node }) => renewal.taken.includes(node))) return [];
-  return [{ type: 'NodeAuthoritiesAdvanced', step: NEXT[renewal.step], at }];
+  return [{ type: 'NodeAuthoritiesAdvanced', step: NEXT_STEP[renewal.step], at }];
 }
 
 export function evolveRenewal<State extends RenewalState>(state: State, event: RenewalEvent): State {
@@ -151,7 +151,7 @@ export function trustedOf(
  * The series for the next CA keys. It changes with every removal, so that no key is used that was generated while a
  * since removed gateway was a member.
  */
-export function nextSeries({ gateway, peer, client }: NodeAuthorities, removals: number): number {
+export function nextCaKeyVersion({ gateway, peer, client }: NodeAuthorities, removals: number): number {
   return Math.max(gateway.series, peer.series, client.series) + Math.max(1, removals);
 }
 
@@ -171,10 +171,10 @@ export function pendingMembers<Member extends RenewedMember>({
   readonly renewal: AuthorityRenewal | null;
   readonly members: readonly Member[];
 }): { readonly gateways: readonly Member[]; readonly witnesses: readonly Member[] } {
-  const left = renewal === null ? [] : members.filter(({ node }) => !renewal.taken.includes(node));
+  const pending = renewal === null ? [] : members.filter(({ node }) => !renewal.taken.includes(node));
   return {
-    gateways: left.filter(({ role }) => role !== 'witness'),
-    witnesses: left.filter(({ role }) => role === 'witness'),
+    gateways: pending.filter(({ role }) => role !== 'witness'),
+    witnesses: pending.filter(({ role }) => role === 'witness'),
   };
 }
 

@@ -53,7 +53,7 @@ export type Cluster =
       readonly departure: Departure | null;
     } & RenewalState);
 
-type Formed = Extract<Cluster, { status: 'formed' }>;
+type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 
 export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, ClusterRefusal> = {
   zero: { status: 'single' },
@@ -144,9 +144,9 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
       case 'WitnessAdmitted':
         return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: 'witness' }] };
       case 'GatewayRoleChanged':
-        return changed(cluster, event.node, { role: event.role });
+        return withMemberChanged(cluster, event.node, { role: event.role });
       case 'MemberAddressesChanged':
-        return changed(cluster, event.node, addressesOf(event));
+        return withMemberChanged(cluster, event.node, addressesOf(event));
       case 'GatewayRemoved':
       case 'WitnessRemoved': {
         const { node } = event;
@@ -177,7 +177,7 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
 
 function admit(
   { member, role, at }: Extract<ClusterCommand, { type: 'AdmitMember' }>,
-  { members, removed, external }: Formed,
+  { members, removed, external }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {
   if (removed.includes(member.node)) return refuse('removed-member');
   const known = members.find(({ node }) => node === member.node);
@@ -196,7 +196,7 @@ function admit(
 
 function remove(
   { node, toPair, at }: Extract<ClusterCommand, { type: 'RemoveMember' }>,
-  { members, removed, renewal }: Formed,
+  { members, removed, renewal }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {
   if (removed.includes(node)) return accept();
   const leaving = members.find((member) => member.node === node);
@@ -204,10 +204,10 @@ function remove(
   const decided = rolesAfterRemoval(members, leaving, toPair);
   if (typeof decided === 'string') return refuse(decided);
   const type = leaving.role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved';
-  const left = members.filter((member) => member !== leaving);
+  const remaining = members.filter((member) => member !== leaving);
   // The removal comes last, because a gateway that removes itself cannot sign any later event. Promotions come first,
   // so that no prefix of the log has too few voters.
-  return accept(...roleEvents(decided, at), ...advance(renewal, left, at), { type, node, at });
+  return accept(...roleEvents(decided, at), ...advance(renewal, remaining, at), { type, node, at });
 }
 
 /**
@@ -216,22 +216,22 @@ function remove(
  */
 function startGeneration(
   command: Extract<ClusterCommand, { type: 'StartGeneration' }>,
-  { generation, members, external }: Formed,
+  { generation, members, external }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {
   const { from, survivor, dead, authorities, at } = command;
   if (command.generation !== generation + 1) return refuse('not-the-next-generation');
   if (dead.includes(survivor)) return refuse('last-gateway');
-  const gone = members.filter(({ node, role }) => dead.includes(node) || role === 'witness');
-  const left = members.filter((member) => !gone.includes(member));
-  if (!left.some(({ node }) => node === survivor)) return refuse('unknown-member');
-  const roles = left.flatMap(({ node, role }): RoleChange[] => {
+  const dropped = members.filter(({ node, role }) => dead.includes(node) || role === 'witness');
+  const remaining = members.filter((member) => !dropped.includes(member));
+  if (!remaining.some(({ node }) => node === survivor)) return refuse('unknown-member');
+  const roles = remaining.flatMap(({ node, role }): RoleChange[] => {
     const next = node === survivor && !external ? 'voter' : 'gateway';
     return next === role ? [] : [{ node, role: next }];
   });
   return accept(
     { type: 'GenerationStarted', generation: command.generation, from, dead, authorities, at },
     ...roleEvents(roles, at),
-    ...gone.map(({ node, role }): ClusterEvent => {
+    ...dropped.map(({ node, role }): ClusterEvent => {
       return { type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved', node, at };
     }),
   );
@@ -241,7 +241,11 @@ function roleEvents(changes: readonly RoleChange[], at: Instant): ClusterEvent[]
   return changes.map(({ node, role }) => ({ type: 'GatewayRoleChanged', node, role, at }));
 }
 
-function changed(cluster: Formed, node: string, change: Partial<ClusterMemberState>): Cluster {
+function withMemberChanged(
+  cluster: FormedCluster,
+  node: string,
+  change: Partial<ClusterMemberState>,
+): Cluster {
   const members = cluster.members.map((m) => (m.node === node ? { ...m, ...change } : m));
   return { ...cluster, members };
 }

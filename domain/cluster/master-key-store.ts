@@ -172,10 +172,12 @@ export function surplusTrust(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
 ): { readonly node: string; readonly of: GatewayToken }[] {
-  const present = tokens.filter(({ node }) => gateways.includes(node));
-  const gone = tokens.filter(({ wrappingKey }) => !present.some((one) => one.wrappingKey === wrappingKey));
-  return present.flatMap(({ node, trusts }) =>
-    gone.filter((of) => trusts.includes(of.node)).map((of) => ({ node, of })),
+  const memberTokens = tokens.filter(({ node }) => gateways.includes(node));
+  const orphanedTokens = tokens.filter(
+    ({ wrappingKey }) => !memberTokens.some((one) => one.wrappingKey === wrappingKey),
+  );
+  return memberTokens.flatMap(({ node, trusts }) =>
+    orphanedTokens.filter((of) => trusts.includes(of.node)).map((of) => ({ node, of })),
   );
 }
 
@@ -183,7 +185,7 @@ export function surplusTrust(
  * The series of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so
  * that no secret known to a removed gateway or an old disk copy stays in use.
  */
-export const secretSeries = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
+export const secretsVersion = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
   moves + removals;
 
 const sameNames = (a: readonly string[], b: readonly string[]): boolean =>

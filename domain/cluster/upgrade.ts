@@ -81,14 +81,14 @@ export type UpgradeEvent = Timed<
 export type UpgradeRefusal = 'another-upgrade' | 'no-upgrade' | 'nothing-to-upgrade';
 
 /** The gateway whose turn it is, even while the upgrade is stopped; null if none is in progress. */
-export const turnOf = (upgrade: Upgrade | null): UpgradedGateway | null =>
+export const currentGatewayOf = (upgrade: Upgrade | null): UpgradedGateway | null =>
   upgrade?.state === 'running' || upgrade?.state === 'stopped'
     ? (upgrade.gateways[upgrade.done] ?? null)
     : null;
 
 /** A gateway whose upgrade failed stays drained, because it cannot be trusted with mail. */
 export const keepsDrained = (upgrade: Upgrade | null, node: string): boolean =>
-  turnOf(upgrade)?.node === node && upgrade?.step !== 'wait' && upgrade?.step !== 'accept';
+  currentGatewayOf(upgrade)?.node === node && upgrade?.step !== 'wait' && upgrade?.step !== 'accept';
 
 /** The step to resume at. What the previous step established may no longer hold by the time an operator resumes. */
 const RESUMED_AT: Readonly<Record<UpgradeStep, UpgradeStep>> = {
@@ -113,19 +113,19 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
 
   decide(command, upgrade) {
     const { at } = command;
-    const turn = turnOf(upgrade);
+    const current = currentGatewayOf(upgrade);
     if (command.type === 'BeginUpgrade') {
       const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
-      if (turn !== null)
+      if (current !== null)
         return upgrade?.state === 'running' && upgrade.version === version
           ? accept()
           : refuse('another-upgrade');
       if (gateways.length === 0) return refuse('nothing-to-upgrade');
       return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
     }
-    if (upgrade === null || turn === null)
+    if (upgrade === null || current === null)
       return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
-    const { name } = turn;
+    const { name } = current;
     const isStale =
       'revision' in command && (command.revision !== upgrade.revision || upgrade.state !== 'running');
     if (isStale) return accept();
@@ -144,7 +144,7 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
         const gateways = upgrade.gateways.filter(
           ({ node }, index) => index < upgrade.done || members.includes(node),
         );
-        const step = members.includes(turn.node) ? RESUMED_AT[upgrade.step] : 'wait';
+        const step = members.includes(current.node) ? RESUMED_AT[upgrade.step] : 'wait';
         const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
         const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
         return accept(resumed, ...completed(gateways.length - upgrade.done, at));
@@ -155,14 +155,14 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
   },
 
   evolve(upgrade, event) {
-    const counted = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
+    const nextRevision = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
     if (event.type === 'UpgradeBegun') {
       const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
       const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
-      return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
+      return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...nextRevision };
     }
     if (upgrade === null) return null;
-    const before = { ...upgrade, ...counted };
+    const before = { ...upgrade, ...nextRevision };
     switch (event.type) {
       case 'UpgradeStepBegun':
         return { ...before, step: event.step, way: event.way };
@@ -181,5 +181,5 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
   },
 };
 
-const completed = (left: number, at: Instant): UpgradeEvent[] =>
-  left === 0 ? [{ type: 'UpgradeEnded', end: 'complete', at }] : [];
+const completed = (remaining: number, at: Instant): UpgradeEvent[] =>
+  remaining === 0 ? [{ type: 'UpgradeEnded', end: 'complete', at }] : [];

@@ -91,8 +91,8 @@ function nextStandby(staying: readonly Member[]): RoleChange[] {
 /** Keeps the oldest members as voters. If only one voter remains, the demoted one becomes its standby. */
 function reduceVoters(voters: readonly Member[], count: number): RoleChange[] {
   const gateways = voters.filter(({ role }) => role === 'voter');
-  const kept = count - (voters.length - gateways.length);
+  const votersToKeep = count - (voters.length - gateways.length);
   return gateways
-    .slice(kept)
+    .slice(votersToKeep)
     .map(({ node }): RoleChange => ({ node, role: count === 1 ? 'standby' : 'gateway' }));
 }

@@ -46,8 +46,8 @@ function decodes(decoder: InstanceType<typeof TextDecoder>, piece?: Uint8Array):
 
 /** Decodes a Windows text file that starts with a UTF-16 byte order mark. Null for anything else. */
 export function textOfUtf16(bytes: Uint8Array): string | null {
-  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  if (mark !== 0xfffe && mark !== 0xfeff) return null;
+  const byteOrderMark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
+  if (byteOrderMark !== 0xfffe && byteOrderMark !== 0xfeff) return null;
   const decoded = decodeText(bytes);
   return decoded.kind === 'text' ? decoded.text : null;
 }

@@ -13,9 +13,9 @@ import { applyCustomText, type NoticeText } from '#domain/partners/notices/notic
 import { statusTexts } from './status-texts.ts';
 import { firstTexts, isHtml, type Replacement, replaceText, textOfPart, withReplaced } from './text-parts.ts';
 
-export function bodyNotice(status: string, language: Language, own: NoticeText | undefined): string {
+export function bodyNotice(status: string, language: Language, customText: NoticeText | undefined): string {
   const builtIn = { subject: '', text: statusTexts(language)('bodyFrame', { status }) };
-  return applyCustomText(own, builtIn, { status }).text;
+  return applyCustomText(customText, builtIn, { status }).text;
 }
 
 export interface BodyNotice {
@@ -79,13 +79,13 @@ function inHtml(html: string, { text, link }: BodyNotice, position: 'top' | 'bot
   const lines = text
     .split('\n')
     .map((line) => (line === link ? `<a href="${address}">${address}</a>` : escaped(line)));
-  const box = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
+  const noticeHtml = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
   const { markup, end } = withoutHidden(html);
   const body = markup.search(/<body[\s>]/i);
   const start = body === -1 ? afterHead(markup) : endOfTag(markup, body, true) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
   const at = position === 'top' ? start : closing === start ? end : closing;
-  return `${html.slice(0, at)}${box}${html.slice(at)}`;
+  return `${html.slice(0, at)}${noticeHtml}${html.slice(at)}`;
 }
 
 function afterHead(markup: string): number {

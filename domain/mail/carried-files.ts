@@ -64,7 +64,7 @@ interface PartContext {
 const NO_PARTS: ReadonlySet<MimeEntity> = new Set();
 
 /** In the order of the message. `ignored`: parts that the caller accounts for. */
-export function carriedFiles(octets: Octets, root: MimeEntity, ignored = NO_PARTS): AttachmentFacts[] {
+export function attachmentFactsOf(octets: Octets, root: MimeEntity, ignored = NO_PARTS): AttachmentFacts[] {
   const budget = { bytes: UNWRAPPED_BYTES_MAX, wrappers: UNWRAPPED_MAX };
   return filesOf({ octets, ignored, budget }, root, { parent: null });
 }
@@ -72,7 +72,7 @@ export function carriedFiles(octets: Octets, root: MimeEntity, ignored = NO_PART
 function filesOf(scan: Scan, entity: MimeEntity, context: PartContext): AttachmentFacts[] {
   if (scan.ignored.has(entity) || isProtocolPart(entity, context.parent)) return [];
   const type = entity.contentType.value;
-  const file = { name: shownName(entity), type };
+  const file = { name: displayName(entity), type };
   // A bounce may return a header without its body.
   const opaque: AttachmentFacts =
     entity.end - entity.bodyStart > BLANK_BYTES ? { ...file, isOpaque: true } : file;
@@ -134,8 +134,9 @@ function filesOfParts(scan: Scan, multipart: MimeEntity, { references }: PartCon
     found ??= referencesIn(scan.octets, multipart);
     return found;
   };
-  const inForce = references ?? (multipart.contentType.value === 'multipart/related' ? own : undefined);
-  const context = { parent: multipart, ...(inForce && { references: inForce }) };
+  const activeReferences =
+    references ?? (multipart.contentType.value === 'multipart/related' ? own : undefined);
+  const context = { parent: multipart, ...(activeReferences && { references: activeReferences }) };
   return multipart.children.flatMap((child) => filesOf(scan, child, context));
 }
 
@@ -152,7 +153,7 @@ function isProtocolPart(entity: MimeEntity, parent: MimeEntity | null): boolean 
   );
 }
 
-const shownName = (entity: MimeEntity): string =>
+const displayName = (entity: MimeEntity): string =>
   fileNameOf(entity) || (typeExtension(entity) && `unnamed${typeExtension(entity)}`);
 
 /** `smime.p7m` wraps a message (RFC 8551 §3.2.1); `contract.pdf.p7m` is a file. */
@@ -261,7 +262,7 @@ const extensionOf = (name: string): string =>
   /\.[a-z][a-z\d]{0,4}$|\.7z$/i.exec(name)?.[0].toLowerCase() ?? '';
 
 /** The names that a client may give the file instead of `shown`, if they have another extension. */
-function otherNames(entity: MimeEntity, shown: string): string[] {
+function otherNames(entity: MimeEntity, primaryName: string): string[] {
   const given = ['content-disposition', 'content-type'].flatMap((field) => {
     const { parameters } = parseParameterised(repaired(firstValue(entity.header, field) ?? ''));
     return ['filename', 'name'].flatMap((key) => parameters.get(key) ?? []);
@@ -275,7 +276,7 @@ function otherNames(entity: MimeEntity, shown: string): string[] {
     const name = decodeEncodedWords(text, decodeLeniently).replace(/^'|['. ]{1,9}$/g, '');
     return name === '' || extensionOf(name) !== '' ? name : `${name}${typeExtension(entity)}`;
   });
-  return [...new Set(names)].filter((name) => !['', extensionOf(shown)].includes(extensionOf(name)));
+  return [...new Set(names)].filter((name) => !['', extensionOf(primaryName)].includes(extensionOf(name)));
 }
 
 /** Scripts omit the semicolon before the name, or number its RFC 2231 sections from 1. */

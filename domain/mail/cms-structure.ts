@@ -20,7 +20,7 @@ interface Element {
 export function isEnvelopedCms(pieces: Iterable<Uint8Array>): boolean {
   const read = (): true => {
     const reader = new ByteReader(pieces);
-    const around = enterContent(reader, [ENVELOPED_DATA, AUTH_ENVELOPED_DATA]);
+    const enclosing = enterContent(reader, [ENVELOPED_DATA, AUTH_ENVELOPED_DATA]);
     if (reader.peek() === TAG.first) finish(reader, enter(reader)); // OriginatorInfo
     const recipients = enter(reader, TAG.set);
     expectContent(hasMore(reader, recipients));
@@ -31,7 +31,7 @@ export function isEnvelopedCms(pieces: Iterable<Uint8Array>): boolean {
     expectContent(hasMore(reader, encrypted));
     const ciphertext = enter(reader);
     expectContent((ciphertext.tag | CONSTRUCTED) === TAG.first);
-    for (const element of [ciphertext, encrypted, ...around]) finish(reader, element);
+    for (const element of [ciphertext, encrypted, ...enclosing]) finish(reader, element);
     reader.expectEnd();
     return true;
   };
@@ -42,7 +42,7 @@ export function isEnvelopedCms(pieces: Iterable<Uint8Array>): boolean {
 export function signedCmsContent(pieces: Iterable<Uint8Array>): Uint8Array | null {
   return unlessUnexpected(() => {
     const reader = new ByteReader(pieces);
-    const around = enterContent(reader, [SIGNED_DATA]);
+    const enclosing = enterContent(reader, [SIGNED_DATA]);
     finish(reader, enter(reader, TAG.set)); // Digest algorithms
     const encapsulated = enter(reader, TAG.sequence);
     readOid(reader);
@@ -58,7 +58,7 @@ export function signedCmsContent(pieces: Iterable<Uint8Array>): Uint8Array | nul
       bytes.set(piece, sizeBytes);
       sizeBytes += piece.length;
     });
-    for (const element of [explicit, encapsulated, ...around]) finish(reader, element);
+    for (const element of [explicit, encapsulated, ...enclosing]) finish(reader, element);
     reader.expectEnd();
     return bytes.subarray(0, sizeBytes);
   });

@@ -9,12 +9,16 @@ import { statusTexts } from './status-texts.ts';
 
 const tagOf = (language: Language): string => statusTexts(language)('delegateTag');
 
-const MARK = new RegExp(`^\\[(?:${LANGUAGES.map(tagOf).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
+const DELEGATE_TAG = new RegExp(`^\\[(?:${LANGUAGES.map(tagOf).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
 
 /** `tag` must be in lower case and include its square brackets. */
-export const isDelegateMark = (tag: string): boolean => MARK.test(tag);
+export const isDelegateTag = (tag: string): boolean => DELEGATE_TAG.test(tag);
 
-export function delegateMark({ header }: MimeEntity, absent: string, language: Language): HeaderEdit[] {
+export function delegateHeaderEdits(
+  { header }: MimeEntity,
+  absent: string,
+  language: Language,
+): HeaderEdit[] {
   const subject = cleanLine(`[${tagOf(language)} ${absent}] ${subjectOf(header)}`);
   return [
     { kind: 'append', bytes: textField('X-Sealgate-Deputy-For', absent) },

@@ -62,7 +62,7 @@ export function disarmMail(
     ({ contentType, bodyStart, end }) =>
       contentType.value.startsWith('message/') && end - bodyStart <= HTML_OCTETS_MAX,
   );
-  const keptMessages = new Set<MimeEntity>();
+  const savedMessages = new Set<MimeEntity>();
   const rewritten: Rewritten[] = [];
   const originals: SmallFile[] = [];
   let isAltered = false;
@@ -78,11 +78,11 @@ export function disarmMail(
       const html = utf8Bytes(disarmHtml(textOf(original, part), imageIds));
       if (isDisarmed(part, original, html)) continue;
       const message = messages.find(({ start, end }) => start < part.start && part.end <= end);
-      if (message && !keptMessages.has(message) && message.end - message.bodyStart <= remainingOctets) {
-        keptMessages.add(message);
+      if (message && !savedMessages.has(message) && message.end - message.bodyStart <= remainingOctets) {
+        savedMessages.add(message);
         remainingOctets -= message.end - message.bodyStart;
         originals.push(originalFile(message, gather(decodedBody(octets, message)), originals.length));
-      } else if (!message || !keptMessages.has(message)) {
+      } else if (!message || !savedMessages.has(message)) {
         remainingOctets -= sizeBytes;
         originals.push(originalFile(part, original, originals.length));
       }
@@ -177,18 +177,20 @@ function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> 
 /** Keeps the part's file name and appends `suffix`. HTML that was shown inline stays inline. */
 function headerWith(part: MimeEntity, type: string, charset: string | null, suffix: string): Uint8Array {
   const replaced = ['content-type', 'content-transfer-encoding', 'content-disposition'];
-  const kept = part.header.fields.filter((field) => !replaced.includes(field.key)).map(terminatedField);
+  const otherFields = part.header.fields
+    .filter((field) => !replaced.includes(field.key))
+    .map(terminatedField);
   const given = fileNameOf(part);
   const name = given === '' ? '' : `${given}${suffix}`;
   const disposition = part.header.fields.find((field) => field.key === 'content-disposition');
-  const isShown = suffix === '' && name === '';
+  const isInline = suffix === '' && name === '';
   return Buffer.concat([
-    ...kept,
+    ...otherFields,
     structuredField(
       'Content-Type',
       formatParameterised(type, charset === null ? [] : [['charset', charset]]),
     ),
-    ...(isShown ? (disposition === undefined ? [] : [terminatedField(disposition)]) : [attachment(name)]),
+    ...(isInline ? (disposition === undefined ? [] : [terminatedField(disposition)]) : [attachment(name)]),
     structuredField('Content-Transfer-Encoding', 'base64'),
     asciiBytes('\r\n'),
   ]);

@@ -8,17 +8,17 @@
  * would vouch for them.
  */
 
-import { placedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
+import { indexedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { statusTexts } from './status-texts.ts';
 import {
+  inlineTexts,
   isHtml,
   type Replacement,
   replaceText,
   replaceWithContent,
-  shownTexts,
   textOfPart,
   withReplaced,
 } from './text-parts.ts';
@@ -29,14 +29,14 @@ const LETTERS_MIN = 12;
 const CHARACTERS_MAX = 50_000;
 /** Removing one phrase can form another, which never happens by accident. */
 const ROUNDS_MAX = 10;
-const MARK = '[…]';
+const PLACEHOLDER = '[…]';
 
 /** The phrases of the notices in all languages. `own` are the custom texts of mail domains. */
-export function noticePhrases(own: readonly string[]): string[] {
+export function noticePhrases(customTexts: readonly string[]): string[] {
   const built = LANGUAGES.map(statusTexts)
     .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
     .flatMap((text) => text.split(/\{\{\w+\}\}/));
-  const literal = [...built, ...own.flatMap(linesAroundStatus)];
+  const literal = [...built, ...customTexts.flatMap(linesAroundStatus)];
   return [...new Set(literal.map(skeletonOf))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
 }
 
@@ -56,7 +56,7 @@ export function withoutForgedNotice(
   root: MimeEntity,
   phrases: readonly string[],
 ): Iterable<Uint8Array> | null {
-  const texts = shownTexts(root).flatMap((part): Replacement[] => {
+  const texts = inlineTexts(root).flatMap((part): Replacement[] => {
     const text = textOfPart(octets, part);
     const clean = text === null ? null : withoutPhrases(text, isHtml(part), phrases);
     return clean === null || clean === text ? [] : [replaceText(part, clean)];
@@ -85,18 +85,18 @@ export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonl
     let at = 0;
     for (const [start, end] of found) {
       const tags = isMarkup ? (clean.slice(start, end).match(/<[^>]*>/g) ?? []) : [];
-      pieces.push(clean.slice(at, start), MARK, ...tags);
+      pieces.push(clean.slice(at, start), PLACEHOLDER, ...tags);
       at = end;
     }
     clean = pieces.join('') + clean.slice(at);
   }
-  return MARK;
+  return PLACEHOLDER;
 }
 
 /** Returns non-overlapping ranges of the text, in order. */
 function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
   const { characters, starts, ends } = isMarkup ? visibleInHtml(text) : visibleInPlainText(text);
-  const { letters, offsets } = placedSkeleton(characters);
+  const { letters, offsets } = indexedSkeleton(characters);
   const skeleton = letters.join('');
   const found: [number, number][] = [];
   for (const phrase of phrases) {
@@ -107,10 +107,10 @@ function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[])
     }
   }
   found.sort(([a], [b]) => a - b);
-  let free = 0;
+  let previousEnd = 0;
   return found.filter(([start, end]) => {
-    if (start < free) return false;
-    free = end;
+    if (start < previousEnd) return false;
+    previousEnd = end;
     return true;
   });
 }
@@ -122,13 +122,14 @@ interface VisibleText {
 }
 
 function visibleInPlainText(text: string): VisibleText {
-  const shown: VisibleText = { characters: [], starts: [], ends: [] };
+  const visible: VisibleText = { characters: [], starts: [], ends: [] };
   let at = 0;
   for (const character of text) {
-    if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX) put(shown, character, at, character.length);
+    if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX)
+      put(visible, character, at, character.length);
     at += character.length;
   }
-  return shown;
+  return visible;
 }
 
 function put({ characters, starts, ends }: VisibleText, character: string, at: number, length: number): void {
@@ -146,14 +147,14 @@ const TOKEN =
 
 /** The visible characters of HTML, with character references decoded. */
 function visibleInHtml(html: string): VisibleText {
-  const shown: VisibleText = { characters: [], starts: [], ends: [] };
+  const visible: VisibleText = { characters: [], starts: [], ends: [] };
   for (const match of html.matchAll(TOKEN)) {
     const [whole, , reference] = match;
     const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
     if (isFar || (whole.length > 2 && whole.startsWith('<'))) continue;
-    put(shown, reference === undefined ? whole : decodeReference(reference), match.index, whole.length);
+    put(visible, reference === undefined ? whole : decodeReference(reference), match.index, whole.length);
   }
-  return shown;
+  return visible;
 }
 
 const GREEK =

@@ -12,17 +12,17 @@ import type { HeaderEdit } from './rewrite.ts';
 import { SUBJECT_TAGS } from './subject-tags.ts';
 
 /** The fields that are kept if `hasOurStatus` has verified the status. */
-const PROVEN = ['x-sealgate-status', 'x-sealgate-report', 'subject'];
+const STATUS_FIELDS = ['x-sealgate-status', 'x-sealgate-report', 'subject'];
 
 /**
  * Returns the edits that remove forgeries. A message without any needs no edits and stays unchanged. `isProven` means
  * that one of our gateways wrote the status, which is then kept along with its subject tag.
  */
-export function stripForged(entity: MimeEntity, isProven = false): HeaderEdit[] {
+export function stripForged(entity: MimeEntity, isStatusVerified = false): HeaderEdit[] {
   const edits: HeaderEdit[] = [];
   for (const field of entity.header.fields) {
     const { start, end } = field;
-    if (isProven && PROVEN.includes(field.key)) continue;
+    if (isStatusVerified && STATUS_FIELDS.includes(field.key)) continue;
     if (looksLikeOurName(field.name)) edits.push({ kind: 'delete', start, end });
     const subject = field.key === 'subject' ? withoutForgedTags(field.value) : null;
     if (subject !== null) edits.push({ kind: 'replace', start, end, bytes: textField('Subject', subject) });
@@ -73,21 +73,21 @@ const CLOSES = /[\p{Pe}\p{Pf}>|¦ǀ]/u;
 /** Removes each bracketed tag that resembles ours, from the inside out, so that removing one cannot form another. */
 function withoutTags(text: string): string {
   const characters = Array.from(text.slice(0, SUBJECT_CHARACTERS_MAX));
-  const kept: { readonly character: string; readonly skeleton: string }[] = [];
+  const output: { readonly character: string; readonly skeleton: string }[] = [];
   const opened: number[] = []; // Indexes into `kept`.
   let removed = false;
   for (const character of characters) {
     const openedAt = CLOSES.test(character) ? opened.pop() : undefined;
-    if (openedAt !== undefined && isTag(kept.slice(openedAt + 1).map((k) => k.skeleton))) {
-      kept.length = openedAt;
+    if (openedAt !== undefined && isTag(output.slice(openedAt + 1).map((k) => k.skeleton))) {
+      output.length = openedAt;
       removed = true;
       continue;
     }
-    if (OPENS.test(character)) opened.push(kept.length);
-    kept.push({ character, skeleton: skeletonOfCharacter(character) });
+    if (OPENS.test(character)) opened.push(output.length);
+    output.push({ character, skeleton: skeletonOfCharacter(character) });
   }
   if (!removed) return text;
-  const rest = kept.map((k) => k.character).join('') + text.slice(SUBJECT_CHARACTERS_MAX);
+  const rest = output.map((k) => k.character).join('') + text.slice(SUBJECT_CHARACTERS_MAX);
   return rest.replace(/[ \t]{2,}/g, ' ').trim();
 }
 

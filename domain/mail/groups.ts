@@ -34,7 +34,7 @@ export interface RecipientTraits {
 }
 
 /** A group under construction. */
-interface GroupDraft extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
+interface PartialGroup extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
   readonly plannedFor: string[];
@@ -42,7 +42,7 @@ interface GroupDraft extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
 
 /** Groups are ordered by pass and then by recipient, so that an archive copy is sent first. */
 export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGroup[] {
-  const groups = new Map<string, GroupDraft>();
+  const groups = new Map<string, PartialGroup>();
   const original = undecryptedVersions(mail);
   const versions = new Map<Version, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
@@ -57,7 +57,7 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
       const reader = readerOf(copy, plan.recipient);
       const algorithms = (encrypt ?? sign) === 'smime' ? traits.abilities(reader) : '';
       const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
-      const beside = isBeside(copy, plan);
+      const beside = isExtraCopy(copy, plan);
       const key = JSON.stringify([
         pass,
         versions.get(version),
@@ -68,7 +68,7 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
         beside,
         mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
-      const group: GroupDraft = groups.get(key) ?? {
+      const group: PartialGroup = groups.get(key) ?? {
         copy,
         version,
         recipients: new Map(),
@@ -95,7 +95,7 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
 const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
   protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
 
-const isBeside = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
+const isExtraCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
   deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
 
 /**
@@ -110,16 +110,16 @@ function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): Enve
 
 /** Maps each decrypted version to a single object with the octets as received and the verdict from decryption. */
 function undecryptedVersions(mail: PlannedMail): (version: Version) => Version {
-  const closed = new Map<Version, Version>();
+  const cache = new Map<Version, Version>();
   return (version) => {
     if (!version.opened) return version;
-    const result = closed.get(version) ?? {
+    const result = cache.get(version) ?? {
       octets: mail.octets,
       entity: mail.entity,
       verdict: version.verdict,
       opened: false,
     };
-    closed.set(version, result);
+    cache.set(version, result);
     return result;
   };
 }
@@ -130,12 +130,12 @@ function keyOf(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
   // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
   const { encrypt } = copy.protection;
   // A PDF password belongs to one sender and recipient, and a mailbox or a link to it belongs to one owner.
-  const alone =
+  const needsOwnCopy =
     encrypt === 'pdf' ||
     encrypt === 'webmail' ||
     copy.linksFiles === true ||
     (encrypt !== null && !mail.visible.has(addressKey(recipient)));
   // An address that is listed twice, in any letter case, has one mailbox and gets the message once.
   const owner = encrypt === 'webmail' ? addressKey(recipient) : recipient;
-  return [rest, elsewhere, alone ? owner : ''];
+  return [rest, elsewhere, needsOwnCopy ? owner : ''];
 }

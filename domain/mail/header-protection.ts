@@ -8,7 +8,7 @@
  * text.
  */
 import { Buffer } from 'node:buffer';
-import { isNeverProtected, isShown, isTrace } from '#domain/formats/mime/field-classes.ts';
+import { isNeverProtected, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
 import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
@@ -18,7 +18,7 @@ import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 /** RFC 5322 §2.1.1 */
-const LINE_SHOULD = 78;
+const LINE_LENGTH_RECOMMENDED = 78;
 
 /**
  * `copied` is hcp_no_confidentiality (RFC 9788 §3.2.3): the outer fields equal the inner ones.
@@ -53,14 +53,14 @@ export function protectHeader(
     hasVersion ||= field.key === 'mime-version';
     const outside = encrypts && policy === 'hidden' ? hiddenForm(field) : normaliseField(field);
     if (outside !== null) outer.push(outside);
-    if (isNeverProtected(field.key) || !isShown(field.key)) continue;
-    copies.push(normaliseField(field, LINE_SHOULD));
+    if (isNeverProtected(field.key) || !isUserFacing(field.key)) continue;
+    copies.push(normaliseField(field, LINE_LENGTH_RECOMMENDED));
     // RFC 9788 §2.2.1: HP-Outer is only for encrypted messages, and only for fields that appear outside.
     if (encrypts && outside !== null) hpOuterFields.push(asciiBytes('HP-Outer: '), outside);
   }
   if (!hasVersion) outer.push(structuredField('MIME-Version', '1.0'));
-  const mark = `hp="${encrypts ? 'cipher' : 'clear'}"; protected-headers="v1"`;
-  const content = withProtectionMark(contentFields(entity, encoding, charset), entity, charset, mark);
+  const hpParameters = `hp="${encrypts ? 'cipher' : 'clear'}"; protected-headers="v1"`;
+  const content = withHpParameters(contentFields(entity, encoding, charset), entity, charset, hpParameters);
   const inner = Buffer.concat([...copies, ...hpOuterFields, content]);
   return { outer: Buffer.concat(outer), inner, sevenBit: isSevenBit(inspect([inner])) };
 }
@@ -74,28 +74,34 @@ function hiddenForm(field: HeaderField): Uint8Array | null {
 }
 
 /** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */
-function withProtectionMark(
+function withHpParameters(
   fields: Uint8Array,
   entity: MimeEntity,
   charset: string | null,
-  mark: string,
+  hpParameters: string,
 ): Uint8Array {
   const text = latin1Text(fields);
   const given = /^content-type[ \t]*:(?:[^\n]*\r\n)(?:[ \t][^\n]*\r\n)*/im.exec(text);
   if (given === null) {
-    return Buffer.concat([structuredField('Content-Type', `text/plain; charset=us-ascii; ${mark}`), fields]);
+    return Buffer.concat([
+      structuredField('Content-Type', `text/plain; charset=us-ascii; ${hpParameters}`),
+      fields,
+    ]);
   }
   const { value, parameters, malformed } = entity.contentType;
   const buffer = bufferOver(fields);
   const before = buffer.subarray(0, given.index);
   const after = buffer.subarray(given.index + given[0].length);
   if (malformed || parameters.has('hp') || parameters.has('protected-headers') || /;\s*$/.test(given[0])) {
-    const kept = new Map(parameters);
-    for (const name of ['hp', 'protected-headers']) kept.delete(name);
-    if (charset !== null) kept.set('charset', charset);
-    const rewritten = structuredField('Content-Type', `${formatParameterised(value, kept)}; ${mark}`);
+    const otherParameters = new Map(parameters);
+    for (const name of ['hp', 'protected-headers']) otherParameters.delete(name);
+    if (charset !== null) otherParameters.set('charset', charset);
+    const rewritten = structuredField(
+      'Content-Type',
+      `${formatParameterised(value, otherParameters)}; ${hpParameters}`,
+    );
     return Buffer.concat([before, rewritten, after]);
   }
-  const marked = `${given[0].slice(0, -2)};\r\n ${mark}\r\n`;
+  const marked = `${given[0].slice(0, -2)};\r\n ${hpParameters}\r\n`;
   return Buffer.concat([before, Buffer.from(marked, 'latin1'), after]);
 }

@@ -11,7 +11,7 @@ import { Buffer } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { dispositionOf } from '#domain/formats/mime/attachment.ts';
-import { isNeverProtected, isShown, isStructural, isTrace } from '#domain/formats/mime/field-classes.ts';
+import { isNeverProtected, isStructural, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
 import { type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
@@ -46,9 +46,9 @@ export function restoreHeader(
   const inner = scheme === null ? [] : payload.header.fields.filter((field) => !isNeverProtected(field.key));
   const fromMismatch = inner.length === 0 ? null : mismatchOf(outer, inner);
   const trusted = fromMismatch === null || isSigner(fromMismatch.inner, signerAddresses);
-  const taken = inner.filter((field) => trusted || (field.key !== 'from' && field.key !== 'sender'));
-  const replaced = new Set(taken.map((field) => field.key));
-  const kept = outer.fields.filter((field) => {
+  const fromInner = inner.filter((field) => trusted || (field.key !== 'from' && field.key !== 'sender'));
+  const replaced = new Set(fromInner.map((field) => field.key));
+  const retained = outer.fields.filter((field) => {
     if (isContentField(field) || field.key === 'hp-outer') return false;
     if (isTrace(field.key) || isStructural(field.key)) return true;
     if (replaced.has(field.key)) return false;
@@ -56,14 +56,14 @@ export function restoreHeader(
     // message always needs a From, so the outer one is kept if there is no trusted inner one.
     const isOrigin = field.key === 'from' || field.key === 'sender';
     const isComplete = scheme === 'hp' || scheme === 'wrapped';
-    return !isComplete || !isShown(field.key) || (isOrigin && !(trusted && replaced.has('from')));
+    return !isComplete || !isUserFacing(field.key) || (isOrigin && !(trusted && replaced.has('from')));
   });
-  const hasVersion = kept.some((field) => field.key === 'mime-version');
+  const hasVersion = retained.some((field) => field.key === 'mime-version');
   const fields = Buffer.concat([
-    ...kept.map(terminatedField),
+    ...retained.map(terminatedField),
     ...(hasVersion ? [] : [structuredField('MIME-Version', '1.0')]),
-    ...taken.map(terminatedField),
-    ...contentFieldsWithoutMark(payload),
+    ...fromInner.map(terminatedField),
+    ...contentFieldsWithoutHp(payload),
   ]);
   return { fields, payload, scheme, confidential: confidentialOf(outer, inner), fromMismatch };
 }
@@ -119,14 +119,14 @@ function confidentialOf(outer: Header, inner: readonly HeaderField[]): string[] 
 }
 
 /** Removes the protection parameters from the Content-Type, because the part is no longer protected. */
-function contentFieldsWithoutMark(payload: MimeEntity): Uint8Array[] {
+function contentFieldsWithoutHp(payload: MimeEntity): Uint8Array[] {
   const { value, parameters } = payload.contentType;
-  const isMarked = parameters.has('hp') || parameters.has('protected-headers');
+  const hasHpParameters = parameters.has('hp') || parameters.has('protected-headers');
   let first = true;
   return payload.header.fields.filter(isContentField).map((field) => {
-    if (!isMarked || field.key !== 'content-type' || !first) return terminatedField(field);
+    if (!hasHpParameters || field.key !== 'content-type' || !first) return terminatedField(field);
     first = false;
-    const kept = [...parameters].filter(([name]) => name !== 'hp' && name !== 'protected-headers');
-    return structuredField(field.name, formatParameterised(value, kept));
+    const retained = [...parameters].filter(([name]) => name !== 'hp' && name !== 'protected-headers');
+    return structuredField(field.name, formatParameterised(value, retained));
   });
 }

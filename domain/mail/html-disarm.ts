@@ -109,9 +109,9 @@ class Writer {
 
   #endLink(): void {
     if (!this.#link) return;
-    const { target, words } = this.#link;
+    const { target, words: linkText } = this.#link;
     this.#link = null;
-    if (target !== '' && bare(target) !== bare(decodeReferences(words)))
+    if (target !== '' && withoutScheme(target) !== withoutScheme(decodeReferences(linkText)))
       this.#text += escapeAll(` <${defanged(target).replace(/^([a-z]+):/i, '$1[:]')}>`);
     this.close('span');
   }
@@ -142,16 +142,16 @@ class Writer {
   }
 
   #attributes(element: string, attributes: Attributes): string {
-    let kept = '';
+    let safeAttributes = '';
     for (const [name, given] of attributes) {
       const value = given.trim();
       if (ATTRIBUTES.has(name) && isSafeValue(value.replace(/^[+-](?=\d$)/, '')))
-        kept += ` ${name}="${value}"`;
+        safeAttributes += ` ${name}="${value}"`;
     }
     const background = this.#embedded(attributes.get('background'));
-    if (background !== null) kept += ` background="${background}"`;
+    if (background !== null) safeAttributes += ` background="${background}"`;
     const style = this.#styles.styleOf(element, attributes);
-    return style === '' ? kept : `${kept} style="${style}"`;
+    return style === '' ? safeAttributes : `${safeAttributes} style="${style}"`;
   }
 }
 
@@ -163,7 +163,7 @@ function linkTarget(href: string): string {
   return /^(?:#|javascript:|vbscript:|data:|cid:)/i.test(target) ? '' : target;
 }
 
-const bare = (address: string): string =>
+const withoutScheme = (address: string): string =>
   address
     .trim()
     .replace(/^(?:https?:\/\/|mailto:|tel:)/i, '')

@@ -107,8 +107,8 @@ export class SafeStyles {
         for (const [name, value] of rule) this.#budget -= name.length + value.length;
       }
     }
-    const own = attributes.get('style');
-    if (own !== undefined) override(style, safeDeclarations(withoutComments(own)));
+    const inlineStyle = attributes.get('style');
+    if (inlineStyle !== undefined) override(style, safeDeclarations(withoutComments(inlineStyle)));
     return [...style].map(([name, value]) => `${name}:${value}`).join(';');
   }
 }

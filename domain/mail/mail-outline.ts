@@ -28,7 +28,7 @@ const TRACE_FIELDS: ReadonlySet<string> = new Set([
 ]);
 const FIELDS_MAX = 60; // Even twenty hops would be unusual.
 const VALUE_CHARACTERS_MAX = 500;
-const PARTS_SHOWN_MAX = 200;
+const LISTED_PARTS_MAX = 200;
 const NAME_CHARACTERS_MAX = 200;
 
 export interface OutlinePart {
@@ -68,7 +68,7 @@ export function outlineOf(octets: Octets, root: MimeEntity): MailOutline {
 
 /** Returns false if the list was truncated. */
 function collect(octets: Octets, entity: MimeEntity, depth: number, parts: OutlinePart[]): boolean {
-  if (parts.length >= PARTS_SHOWN_MAX) return false;
+  if (parts.length >= LISTED_PARTS_MAX) return false;
   parts.push({
     depth,
     type: displayText(entity.contentType.value, NAME_CHARACTERS_MAX),

@@ -4,7 +4,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { calendarLines, embedsFile, eventMethodOf, isCalendarPart } from './calendar-object.ts';
-import { carriedFiles } from './carried-files.ts';
+import { attachmentFactsOf } from './carried-files.ts';
 
 const METHODS: ReadonlySet<string> = new Set(['REQUEST', 'REPLY', 'CANCEL']);
 
@@ -27,7 +27,7 @@ export function isMeetingRequest(octets: Octets, root: MimeEntity): boolean {
   const copies = new Set(parts.map(({ entity }) => entity));
   return (
     [...copies].every((part) => part === request || calendarLines(octets, part)?.join('\n') === text) &&
-    carriedFiles(octets, root, copies).length === 0
+    attachmentFactsOf(octets, root, copies).length === 0
   );
 }
 

@@ -23,7 +23,7 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { referenceFields } from './dsn.ts';
 
 /** Stripped from external mail, like all `X-Sealgate` fields. */
-export const NOTICE_MARK = 'X-Sealgate-Notice';
+export const NOTICE_HEADER = 'X-Sealgate-Notice';
 
 interface NoticeFacts {
   readonly from: string;
@@ -55,7 +55,7 @@ export function buildNotice(facts: NoticeFacts): Uint8Array[] {
     structuredField('Message-ID', facts.messageId),
     ...referenceFields(facts.original ?? null),
     structuredField('Auto-Submitted', facts.kind),
-    ...(facts.mark === undefined ? [] : [structuredField(NOTICE_MARK, facts.mark)]),
+    ...(facts.mark === undefined ? [] : [structuredField(NOTICE_HEADER, facts.mark)]),
     structuredField('MIME-Version', '1.0'),
     structuredField('Content-Type', 'text/plain; charset=utf-8'),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),

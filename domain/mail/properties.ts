@@ -6,7 +6,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { markedWords, subjectForRules } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { AttachmentFacts, SensitivityLabel } from '#domain/policy/facts.ts';
-import { carriedFiles } from './carried-files.ts';
+import { attachmentFactsOf } from './carried-files.ts';
 import { isMeetingRequest } from './meeting-request.ts';
 import { isAutomatic, isFromList } from './notice.ts';
 import { protectionsIn } from './protection-kind.ts';
@@ -42,7 +42,7 @@ export function propertiesOf(octets: Octets, entity: MimeEntity): MailProperties
     subject,
     markedWords: markedWords(subject),
     sizeBytes: octets.sizeBytes,
-    attachments: carriedFiles(octets, entity),
+    attachments: attachmentFactsOf(octets, entity),
     filesBytes: separateFiles(entity).reduce((sum, file) => sum + fileBytes(file), 0),
     priority: priorityOf(header),
     sensitivity: sensitivityOf(header),

@@ -42,10 +42,10 @@ export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
   const { entity, verdict, takenOut = [], conversions = {} } = facts;
   const language = facts.language ?? 'en';
   const converted = conversionTokens(conversions);
-  const word = statusWord(verdict) ?? (takenOut.length + converted.length > 0 ? 'not-protected' : null);
-  if (word === null) return [];
+  const token = statusToken(verdict) ?? (takenOut.length + converted.length > 0 ? 'not-protected' : null);
+  if (token === null) return [];
   const line = [
-    statusLine(word, verdict, facts.spoolId),
+    statusLine(token, verdict, facts.spoolId),
     ...takenOut.map((name) => `taken-out=${asToken(name)}`),
     ...converted.map((what) => `converted=${what}`),
   ].join('; ');
@@ -69,40 +69,44 @@ export function statusReport(
   takenOut: readonly string[],
   language: Language,
 ): string {
-  const takenText =
+  const removedFilesText =
     takenOut.length > 0 ? `${statusTexts(language)('report.takenOut')} ${takenOut.join(', ')}.` : '';
-  return collapseWhitespace(cleanLine(`${statusText(verdict, header, language)} ${takenText}`));
+  return collapseWhitespace(cleanLine(`${statusText(verdict, header, language)} ${removedFilesText}`));
 }
 
 /** A gateway's signature is not reported as `verified`, which means that the sender signed. */
-const SIGNATURE_WORDS = { valid: 'verified', gateway: 'by-gateway', 'not-verified': 'not-verified' } as const;
+const SIGNATURE_TOKENS = {
+  valid: 'verified',
+  gateway: 'by-gateway',
+  'not-verified': 'not-verified',
+} as const;
 
-function statusWord({ signature, encryption, left, writtenIn }: Verdict): string | null {
+function statusToken({ signature, encryption, left, writtenIn }: Verdict): string | null {
   if (writtenIn) return `from-${writtenIn.place}`;
   if (encryption === 'not-opened') return 'not-opened';
   if (encryption === 'opened') {
     if (signature === 'none') return 'decrypted';
-    return `decrypted-${SIGNATURE_WORDS[signature]}`;
+    return `decrypted-${SIGNATURE_TOKENS[signature]}`;
   }
   if (signature === 'none') return left ? 'not-checked' : null;
-  return SIGNATURE_WORDS[signature];
+  return SIGNATURE_TOKENS[signature];
 }
 
 /** Empty if the subject is not tagged. */
-function tagOf(verdict: Verdict, language: Language, wanted: boolean | 'problems'): string {
+function tagOf(verdict: Verdict, language: Language, tagSubject: boolean | 'problems'): string {
   const { encryption, signature } = verdict;
   const isBad =
     encryption === 'not-opened' || (signature === 'not-verified' && verdict.problem !== 'signed-apart');
-  if (wanted === false || (wanted === 'problems' && !isBad)) return '';
-  const closed = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
+  if (tagSubject === false || (tagSubject === 'problems' && !isBad)) return '';
+  const undecrypted = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
   const opened = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
-  return subjectTag(language, encryption === 'not-opened' ? closed : opened, signaturePhrase(verdict));
+  return subjectTag(language, encryption === 'not-opened' ? undecrypted : opened, signaturePhrase(verdict));
 }
 
 function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
-  const closed = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
-  if (closed.length === 0) return left === undefined;
-  return closed.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
+  const undecrypted = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
+  if (undecrypted.length === 0) return left === undefined;
+  return undecrypted.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
 }
 
 function signaturePhrase({ signature, encryption, problem, onBehalf }: Verdict): SignaturePhrase | null {
@@ -118,8 +122,8 @@ function signaturePhrase({ signature, encryption, problem, onBehalf }: Verdict):
 }
 
 /** The machine-readable status: ASCII, with nothing from the message but the signer's address and fingerprint. */
-function statusLine(word: string, verdict: Verdict, spoolId: string): string {
-  const parts = [`v=1; id=${asToken(spoolId)}; status=${word}`];
+function statusLine(token: string, verdict: Verdict, spoolId: string): string {
+  const parts = [`v=1; id=${asToken(spoolId)}; status=${token}`];
   parts.push(`signature=${verdict.signature}; encryption=${verdict.encryption}`);
   if (verdict.problem !== null) parts.push(`problem=${verdict.problem}`);
   if (verdict.signer !== null) {
@@ -130,7 +134,7 @@ function statusLine(word: string, verdict: Verdict, spoolId: string): string {
     if (verdict.signer.revocationUnchecked) parts.push('revocation=unchecked');
     if (verdict.signer.revokedLaterAtMs !== undefined) parts.push('revocation=later');
   }
-  if (verdict.timeStamp) parts.push(`time-stamp=${timeStampWord(verdict.timeStamp)}`);
+  if (verdict.timeStamp) parts.push(`time-stamp=${timeStampToken(verdict.timeStamp)}`);
   if (verdict.onBehalf) parts.push('on-behalf=yes');
   if (verdict.writtenIn) parts.push(`writer=${asToken(verdict.writtenIn.address)}`);
   for (const what of new Set(verdict.left?.map((item) => item.what))) parts.push(`left=${what}`);
@@ -139,7 +143,7 @@ function statusLine(word: string, verdict: Verdict, spoolId: string): string {
   return parts.join('; ');
 }
 
-const timeStampWord = (stamp: TimeStampReport): string =>
+const timeStampToken = (stamp: TimeStampReport): string =>
   stamp.outcome === 'valid' ? new Date(stamp.atMs).toISOString() : stamp.outcome;
 
 /** Percent-encodes characters that could end the token or the line. */
@@ -209,7 +213,7 @@ function statusText(verdict: Verdict, header: Header, language: Language): strin
 
 function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: StatusTexts): string[] {
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const [opened, closed] = [true, false].map((is) =>
+  const [opened, undecrypted] = [true, false].map((is) =>
     encrypted.filter((layer) => (layer.outcome === 'opened') === is),
   ) as [typeof encrypted, typeof encrypted];
   const isPart = (some: typeof encrypted): boolean =>
@@ -217,10 +221,10 @@ function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: St
   const sentences: string[] = [];
   if (opened.length > 0 || encryption === 'opened')
     sentences.push(isPart(opened) ? t('report.partOpened') : t('report.opened'));
-  if (closed.length > 0 || (encryption === 'not-opened' && !left))
-    sentences.push(isPart(closed) ? t('report.partNotOpened') : t('report.notOpened'));
-  if (closed.some((layer) => layer.reason === 'weak-cipher')) sentences.push(t('report.weakCipher'));
-  for (const method of new Set(closed.flatMap((layer) => layer.unknownMethod ?? []))) {
+  if (undecrypted.length > 0 || (encryption === 'not-opened' && !left))
+    sentences.push(isPart(undecrypted) ? t('report.partNotOpened') : t('report.notOpened'));
+  if (undecrypted.some((layer) => layer.reason === 'weak-cipher')) sentences.push(t('report.weakCipher'));
+  for (const method of new Set(undecrypted.flatMap((layer) => layer.unknownMethod ?? []))) {
     sentences.push(t('report.unknownCipher', { method }));
   }
   // A valid inner signature is a stronger guarantee than authenticated encryption.

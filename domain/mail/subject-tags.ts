@@ -2,7 +2,7 @@
 
 import { commandWord } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { isDelegateMark } from './delegate-mark.ts';
+import { isDelegateTag } from './delegate-mark.ts';
 import { statusTexts } from './status-texts.ts';
 
 const ENCRYPTION_PHRASES = ['encrypted', 'notOpened', 'partNotOpened'] as const;
@@ -48,7 +48,7 @@ function tagsIn(language: Language): string[] {
 }
 
 const folded = (tag: string): string => `[${commandWord(tag.slice(1, -1)).replaceAll('’', "'")}]`;
-const isOwn = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegateMark(tag);
+const isOwn = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegateTag(tag);
 
 const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(folded));
 

@@ -23,7 +23,7 @@ const isText = (part: MimeEntity): boolean =>
 const isNamedText = (part: MimeEntity): boolean => isText(part) && fileNameOf(part) !== '';
 
 /** All text parts that are shown inline, including those of attached messages. */
-export const shownTexts = (root: MimeEntity): MimeEntity[] =>
+export const inlineTexts = (root: MimeEntity): MimeEntity[] =>
   [...entitiesOf(root)].filter((part) => part.children.length === 0 && isText(part));
 
 /** Each alternative of the message's opening text. Empty if it is signed or encrypted for the reader's mail client. */

@@ -133,7 +133,7 @@ export const NO_PROTECTION: Verdict = {
 };
 
 /** For a message that was decrypted but is delivered as received: reports the layer as not decrypted. */
-export const notShown = (layer: LayerReport): LayerReport =>
+export const asUndecrypted = (layer: LayerReport): LayerReport =>
   layer.kind === 'encrypted' && layer.outcome === 'opened' ? { ...layer, outcome: 'failed' } : layer;
 
 /**
@@ -153,13 +153,13 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
   const result =
     trusted ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const closed =
+  const hasUndecrypted =
     encrypted.some((layer) => layer.outcome !== 'opened') || left.some(({ what }) => what === 'encrypted');
   return {
     layers,
     ...(left.length > 0 ? { left } : {}),
     signature: trustedOutcome ?? (result ? 'not-verified' : 'none'),
-    encryption: closed ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
+    encryption: hasUndecrypted ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
     signer: result?.signer ?? null,
     problem: trusted ? null : (result?.problem ?? (result ? 'part-only' : null)),
     ...(result?.onBehalf && !trusted ? { onBehalf: true } : {}),

@@ -3,7 +3,7 @@
  * encrypted structure, with nothing readable before, after or beside it. Pure.
  */
 import { Buffer } from 'node:buffer';
-import { isMailboxLine } from '#domain/formats/mime/header.ts';
+import { isMboxSeparator } from '#domain/formats/mime/header.ts';
 import { linesOf } from '#domain/formats/mime/lines.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
@@ -55,7 +55,7 @@ function consistsOf(text: Iterable<Uint8Array>, allowed: ReadonlySet<string>): b
 }
 
 const hasOnlyFields = ({ header }: MimeEntity): boolean =>
-  header.malformed.every(({ raw }) => isMailboxLine(raw));
+  header.malformed.every(({ raw }) => isMboxSeparator(raw));
 
 /** The decoded body. The ordinary base64 decoder would skip text that stands between or after the encoded lines. */
 function strictBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {

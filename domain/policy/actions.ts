@@ -122,7 +122,7 @@ const CARDINALITY: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'b
 const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
 
 /** Whether the pass forwards the message instead of delivering it to the original recipient. */
-export const isMoved = ({ actions }: Pass): boolean =>
+export const isRedirected = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
@@ -144,7 +144,7 @@ export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
       ];
     const duplicates = passes
       .slice(0, index)
-      .filter((other) => other.deliverTo === pass.deliverTo && !isMoved(other) && !isMoved(pass))
+      .filter((other) => other.deliverTo === pass.deliverTo && !isRedirected(other) && !isRedirected(pass))
       .some((other) => terminalActionOf(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
     return duplicates
       ? [[index, 'the same address would receive both an encrypted and an unencrypted copy']]
@@ -171,7 +171,7 @@ export function passProblems(pass: Pass): string[] {
       ? [`'${names[0]}' must be combined with an action for the message, for example 'nothing'`]
       : []),
     ...(terminal && names.includes('forward') ? [`'forward' has no effect together with '${terminal}'`] : []),
-    ...(isMoved(pass) && deliverTo !== undefined
+    ...(isRedirected(pass) && deliverTo !== undefined
       ? ["'deliverTo' and 'forward' with 'instead' exclude each other"]
       : []),
   ];

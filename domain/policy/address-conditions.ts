@@ -1,13 +1,20 @@
 /** Conditions on the sender and the recipient. */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
-import { type ConditionDefinition, choice, type Seen, type Test, text, yesNo } from './condition-kind.ts';
+import {
+  type ConditionDefinition,
+  choice,
+  type DescribeValue,
+  type Test,
+  text,
+  yesNo,
+} from './condition-kind.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
 interface AddressConditionSpec {
   test(matches: Matcher): Test;
-  readonly sees: Seen;
+  readonly sees: DescribeValue;
 }
 
 /**

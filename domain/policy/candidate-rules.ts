@@ -45,17 +45,17 @@ export function candidateRules(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
   isEarly = false,
 ): CandidateRules {
   const sides = new Set<Party>();
   const rules: CompiledRule[] = [];
   const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
-    if (isSkipped(rule.rule, past)) return 'on';
+    if (isSkipped(rule.rule, overriddenRules)) return 'on';
     const result = evaluatorOf(ruleSet, rule)({ mail, recipient: facts, sides, isEarly });
     if (result === 'never') return 'never';
     // An operator has released the message from the quarantine that this doubt caused.
-    if (result === 'perhaps' && sides.size === 0 && past.includes(rule.rule.name)) return 'on';
+    if (result === 'perhaps' && sides.size === 0 && overriddenRules.includes(rule.rule.name)) return 'on';
     rules.push(rule);
     return result === 'always' ? 'end' : 'on';
   });

@@ -45,8 +45,8 @@ function coversSideEffects(effects: SideEffects | undefined, other: SideEffects 
     (effects.acknowledge || !other.acknowledge) &&
     (effects.hidesSubject || !other.hidesSubject) &&
     other.alertTo.every((address) => effects.alertTo.includes(address)) &&
-    other.makeKeys.every((wanted) =>
-      effects.makeKeys.some((generated) => serialiseFacts(generated) === serialiseFacts(wanted)),
+    other.makeKeys.every((required) =>
+      effects.makeKeys.some((generated) => serialiseFacts(generated) === serialiseFacts(required)),
     )
   );
 }

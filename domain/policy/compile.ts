@@ -37,14 +37,15 @@ export function chooseRule(
   compiled: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
 ): CompiledRule | null {
   return filter(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
     if (!matches(mail, facts)) return 'never';
-    return isSkipped(rule, past) ? 'on' : 'end';
+    return isSkipped(rule, overriddenRules) ? 'on' : 'end';
   });
 }
 
 /** Whether an operator has released the message from this rule's quarantine. */
-export const isSkipped = ({ name, passes }: Rule, past: readonly string[]): boolean =>
-  past.includes(name) && passes.some(({ actions }) => actions.some(({ do: word }) => word === 'hold'));
+export const isSkipped = ({ name, passes }: Rule, overriddenRules: readonly string[]): boolean =>
+  overriddenRules.includes(name) &&
+  passes.some(({ actions }) => actions.some(({ do: action }) => action === 'hold'));

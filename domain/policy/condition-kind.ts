@@ -11,7 +11,7 @@ import type { Definitions } from './rule-set-definitions.ts';
 export type Test = (mail: MailFacts, recipient: RecipientFacts) => boolean;
 
 /** The value that a condition tests, formatted for operators; empty if there is none. */
-export type Seen = (mail: MailFacts, recipient: RecipientFacts) => string;
+export type DescribeValue = (mail: MailFacts, recipient: RecipientFacts) => string;
 
 /** The input field for the condition's value in the admin UI. */
 export type ConditionField =
@@ -63,7 +63,7 @@ interface Choice<Option extends string> {
   /** The first is the default. */
   readonly options: readonly [Option, ...Option[]];
   test(operand: Option): Test;
-  readonly sees: Seen;
+  readonly sees: DescribeValue;
 }
 
 export const choice = <const Option extends string>(spec: Choice<Option>): ConditionDefinition<Option> => ({

@@ -23,13 +23,13 @@ const isYearly = (text: string): boolean => /^\d\d-\d\d$/.test(text) && isDate(`
 function dayProblem(written: string): string | null {
   const [, first, last] = RANGE.exec(written) ?? [];
   if (first === undefined || last === undefined)
-    return isDate(written) || isYearly(written) ? null : `'${written}' is not a valid date: ${FORMS}`;
+    return isDate(written) || isYearly(written) ? null : `'${written}' is not a valid date: ${SYNTAX_HINT}`;
   const invalid = [first, last].find((day) => !isDate(day));
-  if (invalid !== undefined) return `'${invalid}' is not a valid date: ${FORMS}`;
+  if (invalid !== undefined) return `'${invalid}' is not a valid date: ${SYNTAX_HINT}`;
   return first <= last ? null : `'${written}' ends before it begins`;
 }
 
-const FORMS = 'use 2026-12-25, 12-25 for every year, or 2026-12-24 to 2027-01-06';
+const SYNTAX_HINT = 'use 2026-12-25, 12-25 for every year, or 2026-12-24 to 2027-01-06';
 
 export const namedDayProblems = (days: NamedDays): RuleSetProblem[] =>
   Object.entries(days).flatMap(([name, written]) =>

@@ -26,9 +26,9 @@ export const personOf = (of: Party, mail: MailFacts, recipient: RecipientFacts):
 
 /** The values of an attribute, looked up case-insensitively under any of its aliases. */
 function valuesOf(attributes: PersonFacts['attributes'], operand: string): readonly string[] {
-  const wanted = attributeName(operand).toLowerCase();
+  const canonicalName = attributeName(operand).toLowerCase();
   return Object.entries(attributes).flatMap(([name, values]) =>
-    attributeName(name).toLowerCase() === wanted ? values : [],
+    attributeName(name).toLowerCase() === canonicalName ? values : [],
   );
 }
 

@@ -13,7 +13,7 @@ export function requiredDirectoryLookups(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
 ): string[] {
   const hasPendingLookup = [mail.senderPerson, recipient.person].some(
     (one) => one?.unknown?.because === 'not-asked',
@@ -22,7 +22,7 @@ export function requiredDirectoryLookups(
   // A command that would remove protection is ignored, so the rules are also evaluated without commands.
   const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
   const sides = new Set(
-    variants.flatMap((one) => [...candidateRules(ruleSet, one, recipient, past, true).sides]),
+    variants.flatMap((one) => [...candidateRules(ruleSet, one, recipient, overriddenRules, true).sides]),
   );
   return [...sides].flatMap((side) => {
     const { unknown } = personOf(side, mail, recipient);

@@ -39,13 +39,13 @@ export function explainRules(
   ruleSet: RuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[] = [],
+  overriddenRules: readonly string[] = [],
 ): EvaluatedRule[] {
   const evaluated: EvaluatedRule[] = [];
   const definitions = definitionsOf(ruleSet);
   for (const rule of ruleSet.rules) {
     const when = evaluate(rule.when, mail, recipient, definitions);
-    const skipped = isSkipped(rule, past);
+    const skipped = isSkipped(rule, overriddenRules);
     evaluated.push({ rule: rule.name, holds: when.holds, isLetPast: skipped, when });
     if (when.holds && !skipped) break;
   }

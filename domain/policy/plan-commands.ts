@@ -16,17 +16,17 @@ export function planWithCommands(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
   others?: Others,
 ): RecipientPlan {
-  const plan = planUnderUncertainty(ruleSet, mail, recipient, past, others);
+  const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, others);
   if (
     mail.commands.size === 0 ||
     ruleSet.book.commandsMayUnprotect ||
     !leavesUnencrypted(plan, mail, recipient)
   )
     return plan;
-  const without = planUnderUncertainty(ruleSet, withoutCommands(mail), recipient, past, others);
+  const without = planUnderUncertainty(ruleSet, withoutCommands(mail), recipient, overriddenRules, others);
   // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
   // sent at all.
   if (without.rule === null || leavesUnencrypted(without, mail, recipient)) return plan;

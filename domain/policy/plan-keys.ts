@@ -17,26 +17,27 @@ export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: Recipi
   const kinds = [...new Set([...byCommand, ...byRule])];
   if (kinds.length === 0) return plan;
   const reasons = [...plan.reasons];
-  const bare = { ...plan, reasons, copies: plan.copies.map(withoutKeys) };
+  const basePlan = { ...plan, reasons, copies: plan.copies.map(withoutKeys) };
   if (mail.author === null) {
     reasons.push(reason('step.keysNotAttached', { cause: mail.whyNotOurs }));
-    return bare;
+    return basePlan;
   }
   const methods = kinds.map(methodName);
   const sendSeparately = (): RecipientPlan => {
     reasons.push(reason('step.keysSeparate', { methods }));
-    return { ...bare, keysApart: kinds };
+    return { ...basePlan, keysApart: kinds };
   };
-  if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(sendSeparately()) : bare;
+  if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(sendSeparately()) : basePlan;
   const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
-  if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : bare;
+  if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
   const copies = plan.copies.map((copy): Copy => {
     const keys = isForRecipient(copy) && !copy.untouched ? kinds : copy.keys;
     return keys ? { ...copy, keys } : copy;
   });
-  if (!copies.some((copy) => copy.keys)) return plan.copies.some(isForRecipient) ? sendSeparately() : bare;
+  if (!copies.some((copy) => copy.keys))
+    return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
   reasons.push(reason('step.keysAttached', { methods }));
-  return { ...bare, copies };
+  return { ...basePlan, copies };
 }
 
 function withoutKeys({ keys: _, ...copy }: Copy): Copy {

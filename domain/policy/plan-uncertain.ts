@@ -25,13 +25,14 @@ export function planUnderUncertainty(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[] = [],
+  overriddenRules: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
-  if (!hasUnknownFacts(mail, recipient)) return planRecipient(ruleSet, mail, recipient, past, others);
+  if (!hasUnknownFacts(mail, recipient))
+    return planRecipient(ruleSet, mail, recipient, overriddenRules, others);
   const planBy = (rules: readonly CompiledRule[]): RecipientPlan =>
-    planRecipient({ ...ruleSet, rules }, mail, recipient, past, others);
-  const { rules, endsSurely, sides } = candidateRules(ruleSet, mail, recipient, past);
+    planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, others);
+  const { rules, endsSurely, sides } = candidateRules(ruleSet, mail, recipient, overriddenRules);
   const [unknown] = [...sides].flatMap((side) => personOf(side, mail, recipient).unknown ?? []);
   if (!unknown && !hasUnknownFiles(mail)) return planBy(ruleSet.rules);
   const plans = rules.map((rule) => planBy([{ ...rule, matches: () => true }]));

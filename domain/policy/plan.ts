@@ -5,7 +5,7 @@
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { type Action, isMoved, type Pass } from './actions.ts';
+import { type Action, isRedirected, type Pass } from './actions.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import { commandsIn } from './condition.ts';
 import { CLIENT_KEY_MISSING, chooseEncryption, type EncryptionChoice } from './encryption.ts';
@@ -23,7 +23,7 @@ import { isTypoCommand } from './subject-commands.ts';
 export type TimeStampDemand = 'if-possible' | 'required';
 
 /** Sign with the keys of the author's domain: always, or with `domain-if-needed` only if the author has none. */
-export type DomainSigns = 'domain' | 'domain-if-needed';
+export type DomainSigningMode = 'domain' | 'domain-if-needed';
 
 export interface Protection {
   /** For a PDF, the method that signs the cover message. */
@@ -32,7 +32,7 @@ export interface Protection {
   /** Whether the signature is timestamped. Default: no. */
   readonly timeStamp?: TimeStampDemand;
   /** Default: the author's own keys. */
-  readonly signAs?: DomainSigns;
+  readonly signAs?: DomainSigningMode;
   readonly encrypt: Method | null;
   /** Methods that the rule prefers but that are not currently possible. */
   readonly preferred?: readonly Method[];
@@ -104,7 +104,7 @@ export function planRecipient(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[] = [],
+  overriddenRules: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
   const reasons: Reason[] = [];
@@ -123,12 +123,12 @@ export function planRecipient(
     reasons.push(reason('step.relayDenied'));
     return plan(null, [], { kind: 'hold', reason: 'relay from outside' });
   }
-  for (const rule of past) reasons.push(reason('step.released', { rule }));
-  const chosen = chooseRule(ruleSet, mail, recipient, past);
+  for (const rule of overriddenRules) reasons.push(reason('step.released', { rule }));
+  const chosen = chooseRule(ruleSet, mail, recipient, overriddenRules);
   if (!chosen) {
     reasons.push(reason('step.noRule'));
     // The operator wanted the message delivered, but no rule says how. It is neither sent unencrypted nor bounced.
-    if (past.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
+    if (overriddenRules.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
     return plan(null, [], bounceOrHold(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
@@ -138,7 +138,7 @@ export function planRecipient(
   const copies: Copy[] = [];
   for (const configured of chosen.rule.passes) {
     const pass = forMeeting(configured, mail, ruleSet.book.meetingRequests, reasons);
-    if (!isMoved(pass)) {
+    if (!isRedirected(pass)) {
       const result = performPass(pass, mail, recipient, reasons);
       if ('copy' in result) copies.push(result.copy);
       else if (result.end.kind === 'hold') return plan(name, [], result.end);
@@ -146,7 +146,7 @@ export function planRecipient(
     }
     for (const forwarding of forwardingsOf(pass, mail, recipient, others)) {
       // A rule for many recipients may forward to one of them, who must not get the message twice.
-      if (!isMoved(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
+      if (!isRedirected(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
       const result = performForwarding(forwarding, reasons);
       // Nothing has been sent yet and no copy may be dropped, so the whole message is quarantined.
       if (!('copy' in result)) return plan(name, [], result.end);
@@ -310,7 +310,7 @@ function chooseSignature(
 }
 
 /** Names both candidates, because the author's keys are not looked up until they are needed. */
-function signerNames(author: string, signAs: DomainSigns | undefined): string {
+function signerNames(author: string, signAs: DomainSigningMode | undefined): string {
   const domain = domainOf(author);
   if (signAs === undefined) return author;
   return signAs === 'domain' ? domain : `${author} / ${domain}`;

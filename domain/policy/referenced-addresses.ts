@@ -21,12 +21,12 @@ export function referencedAddresses(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
   actionNames: readonly ActionWithAddresses['do'][] = ['forward', 'alert'],
 ): string[] {
   const rules = hasUnknownFacts(mail, recipient)
-    ? candidateRules(ruleSet, mail, recipient, past).rules
-    : [chooseRule(ruleSet, mail, recipient, past)];
+    ? candidateRules(ruleSet, mail, recipient, overriddenRules).rules
+    : [chooseRule(ruleSet, mail, recipient, overriddenRules)];
   const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
   return addressesIn(
     actions.flatMap((action) =>

@@ -11,7 +11,7 @@ export function requiredKeys(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-  past: readonly string[],
+  overriddenRules: readonly string[],
 ): SignMethod[] {
   const { possible } = recipient;
   if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
@@ -30,6 +30,6 @@ export function requiredKeys(
     pdf: possible.pdf,
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
-  planWithCommands(ruleSet, mail, { ...recipient, possible: recording }, past);
+  planWithCommands(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
   return [...required];
 }

@@ -6,7 +6,7 @@
  */
 
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
-import { isMoved } from './actions.ts';
+import { isRedirected } from './actions.ts';
 import type { Condition } from './condition.ts';
 import { expandPatterns, namedLists } from './named-lists.ts';
 import type { Rule } from './rule.ts';
@@ -31,7 +31,7 @@ function bypassesRecipient({ passes }: Rule): boolean {
   return passes.every(
     (pass) =>
       pass.deliverTo !== undefined ||
-      isMoved(pass) ||
+      isRedirected(pass) ||
       pass.actions.some((a) => ['hold', 'delete', 'backToSender'].includes(a.do)),
   );
 }

@@ -84,13 +84,13 @@ export interface RuleSetRecord {
 /** The rule set keys of schema version 1. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
-export function schemaOfRuleSet(book: RuleSet): number {
-  const words = Object.values(book.commands).flat().map(commandWord);
+export function schemaOfRuleSet(ruleSet: RuleSet): number {
+  const words = Object.values(ruleSet.commands).flat().map(commandWord);
   if (words.some((word) => /^\[.+\]$/.test(word) || typoTarget(word) !== null)) return WITH_COMMAND_FORMS;
   const isOld =
-    Object.entries(book).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
-    !Object.values(book.commands).some(Array.isArray);
-  return book.rules.reduce(
+    Object.entries(ruleSet).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
+    !Object.values(ruleSet.commands).some(Array.isArray);
+  return ruleSet.rules.reduce(
     (schema, rule) => Math.max(schema, schemaOfRule(rule)),
     isOld ? 1 : WITH_EXTENSIONS,
   );

@@ -81,14 +81,14 @@ export const time: ConditionDefinition<Time> = {
   test: ({ zone, weekdays, hours, days, from, until }, definitions) => {
     const clock = clockIn(zone);
     const range = hours === undefined ? ALL_DAY : parseRange(hours);
-    const wanted = weekdays && new Set(weekdays.map((day) => WEEKDAYS.indexOf(day)));
-    const isNamed = days === undefined ? null : compileDays(definitions.days[days] ?? []);
+    const weekdayIndexes = weekdays && new Set(weekdays.map((day) => WEEKDAYS.indexOf(day)));
+    const isInDateList = days === undefined ? null : compileDays(definitions.days[days] ?? []);
     return ({ receivedAtMs }) => {
       const { date, minuteOfDay } = clock(receivedAtMs);
       const day = range && dayOf(date, minuteOfDay, range);
       if (day === null) return false;
-      if (wanted && !wanted.has(weekdayOf(day))) return false;
-      if (isNamed && !isNamed(day)) return false;
+      if (weekdayIndexes && !weekdayIndexes.has(weekdayOf(day))) return false;
+      if (isInDateList && !isInDateList(day)) return false;
       return (from === undefined || from <= day) && (until === undefined || day <= until);
     };
   },

@@ -5,7 +5,7 @@ import { entryKey } from './list-entry.ts';
 export type GroupsOf = (key: string) => readonly string[];
 
 /** These groups and all their ancestors, each once. Cycles are tolerated. */
-export function withGroupsAbove(groups: Iterable<string>, groupsOf: GroupsOf): string[] {
+export function withAncestorGroups(groups: Iterable<string>, groupsOf: GroupsOf): string[] {
   const found = new Map<string, string>();
   const pending = [...groups];
   for (let group = pending.pop(); group !== undefined; group = pending.pop()) {

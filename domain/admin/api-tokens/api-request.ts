@@ -11,7 +11,7 @@ export const apiRequestStream = (digest: string): string => `api-request/${diges
 /** `refused`: the gateway rejected the request. `interrupted`: it failed, possibly after partial changes. */
 export type RequestOutcome = 'done' | 'refused' | 'interrupted';
 
-interface Beginning {
+interface RequestStart {
   readonly procedure: string;
   /** Digest of the procedure and its input, keyed with the token because the input may contain a password. */
   readonly digest: string;
@@ -20,7 +20,7 @@ interface Beginning {
   readonly at: Instant;
 }
 
-interface Ending {
+interface RequestResult {
   readonly outcome: RequestOutcome;
   /** The response, sealed with the token and key, or null if it is not stored. */
   readonly answer: string | null;
@@ -29,18 +29,18 @@ interface Ending {
 
 /** `attempt` counts from 1. */
 export type ApiRequestCommand =
-  | ({ readonly type: 'BeginApiRequest'; readonly attempt: number } & Beginning)
-  | ({ readonly type: 'EndApiRequest'; readonly attempt: number } & Ending);
+  | ({ readonly type: 'BeginApiRequest'; readonly attempt: number } & RequestStart)
+  | ({ readonly type: 'EndApiRequest'; readonly attempt: number } & RequestResult);
 
 export type ApiRequestEvent =
-  | ({ readonly type: 'ApiRequestBegun' } & Beginning)
-  | ({ readonly type: 'ApiRequestEnded' } & Ending);
+  | ({ readonly type: 'ApiRequestBegun' } & RequestStart)
+  | ({ readonly type: 'ApiRequestEnded' } & RequestResult);
 
 export interface ApiRequest {
   readonly attempts: number;
   /** The start of the last attempt. */
-  readonly begun: Beginning | null;
-  readonly ended: Ending | null;
+  readonly begun: RequestStart | null;
+  readonly ended: RequestResult | null;
 }
 
 export const apiRequestDecider: Decider<ApiRequestCommand, ApiRequestEvent, ApiRequest, 'overtaken'> = {

@@ -67,4 +67,4 @@ export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, 
 export const tokenActor = (tokenId: string, maker: string): string => `token/${tokenId} of ${maker}`;
 
 /** The token's creator if the actor is a token, otherwise the actor itself. */
-export const personBehind = (actor: string): string => actor.replace(/^token\/\S+ of /, '');
+export const accountableActor = (actor: string): string => actor.replace(/^token\/\S+ of /, '');

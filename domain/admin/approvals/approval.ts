@@ -6,7 +6,7 @@
  * else. It expires at `until`, approved or not. Reasons are stored in the event envelopes.
  */
 
-import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type GuardedAct, mayApprove } from './approval-policy.ts';
@@ -81,12 +81,13 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
       case 'Approve':
         // The CLI user could be anyone, including the requester.
         if (!by.startsWith('operator/')) return refuse('not-a-person');
-        if (by === personBehind(facts.by)) return refuse('own-request');
+        if (by === accountableActor(facts.by)) return refuse('own-request');
         if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
         return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
       case 'Decline':
         // An approval can be withdrawn until it is used.
-        if (by !== personBehind(facts.by) && !mayApprove(facts, command.acts)) return refuse('wrong-role');
+        if (by !== accountableActor(facts.by) && !mayApprove(facts, command.acts))
+          return refuse('wrong-role');
         return accept({ type: 'ApprovalDeclined', by, at });
       case 'UseApproval':
         if (status !== 'approved' || by !== facts.by) return refuse('not-approved');

@@ -72,10 +72,10 @@ export const targetLocation = (target: BackupTarget): string =>
 
 const SUNDAY_MS = 3 * DAY_MS; // The first Sunday of 1970: weekly backups run on Sundays.
 const RETRY_MS = HOUR_MS; // So that a brief outage of the target does not cost a whole day.
-const LATE_MS = 2 * HOUR_MS; // Allows for a large backup and one retry.
+const OVERDUE_AFTER_MS = 2 * HOUR_MS; // Allows for a large backup and one retry.
 const AFTER_ERASURE_MS = 10 * 60_000; // Coalesces a series of erasures into one backup.
 /** Kept regardless of age, so that a gateway that was off for months does not delete all its backups after the first new one. */
-export const KEPT_MIN = 3;
+export const RETAINED_BACKUPS_MIN = 3;
 
 /** The start times of the last tested and the last attempted backup, or null. */
 export interface LastBackups {
@@ -109,8 +109,8 @@ export function nextBackupAt(
 
 export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Instant | null, now: Instant) {
   if (plan.everyHours === 0) return false;
-  if (testedAt === null) return now - scheduledAt > LATE_MS;
-  return now - testedAt > plan.everyHours * HOUR_MS + LATE_MS;
+  if (testedAt === null) return now - scheduledAt > OVERDUE_AFTER_MS;
+  return now - testedAt > plan.everyHours * HOUR_MS + OVERDUE_AFTER_MS;
 }
 
 /**
@@ -126,5 +126,5 @@ export function expiredBackups<Stored extends { readonly madeAtMs: Instant }>(
   const ranked = stored.toSorted(
     (a, b) => Number(isTested(b)) - Number(isTested(a)) || b.madeAtMs - a.madeAtMs,
   );
-  return ranked.slice(KEPT_MIN).filter(({ madeAtMs }) => now - madeAtMs > keepDays * DAY_MS);
+  return ranked.slice(RETAINED_BACKUPS_MIN).filter(({ madeAtMs }) => now - madeAtMs > keepDays * DAY_MS);
 }

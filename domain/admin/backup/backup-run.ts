@@ -9,7 +9,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 export const BACKUP_STREAMS = 'backup';
 export const backupStream = (name: string): string => `${BACKUP_STREAMS}/${name}`;
 
-interface Beginning {
+interface BackupStart {
   /** The gateway's name in the settings. */
   readonly gateway: string;
   readonly keys: readonly string[];
@@ -35,19 +35,19 @@ export type BackupEnd =
   | { readonly outcome: 'interrupted' };
 
 type BackupCommand = Timed<
-  | ({ type: 'BeginBackup' } & Beginning)
+  | ({ type: 'BeginBackup' } & BackupStart)
   | { type: 'EndBackup'; end: BackupEnd }
   | { type: 'NoteRestore'; withMail: boolean }
 >;
 
 export type BackupEvent = Timed<
-  | ({ type: 'BackupBegun' } & Beginning)
+  | ({ type: 'BackupBegun' } & BackupStart)
   | { type: 'BackupEnded'; end: BackupEnd }
   /** A gateway was restored from this backup. Anything recorded since the backup may be lost. */
   | { type: 'BackupRestored'; withMail: boolean }
 >;
 
-export interface BackupRun extends Beginning {
+export interface BackupRun extends BackupStart {
   readonly begunAt: Instant;
   /** Null while running. A backup cannot contain its own end event, so on a gateway restored from it the outcome is `restored`. */
   readonly end: BackupEnd | { readonly outcome: 'restored' } | null;

@@ -10,7 +10,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 export const credentialsStream = (operatorId: string): string => `operator-credentials/${operatorId}`;
 
 const PASSKEYS_MAX = 10; // A phone, a laptop and security keys, for each admin UI origin.
-const CHALLENGES_KEPT = 50; // More than anyone signs during the few minutes a challenge is valid.
+const RECENT_CHALLENGES_MAX = 50; // More than anyone signs during the few minutes a challenge is valid.
 
 interface OperatorPasskey {
   readonly id: string;
@@ -27,7 +27,7 @@ export interface Identity {
 }
 
 /** The session that made the change. It stays valid; all the operator's other sessions end. */
-interface KeptSession {
+interface SurvivingSession {
   readonly keeps: string | null;
 }
 
@@ -36,7 +36,7 @@ export type CredentialsCommand = Timed<
   | ({ type: 'AddPasskey'; passkey: OperatorPasskey } & FirstFactor)
   | { type: 'MakeRecoveryCodes'; digests: readonly string[] }
   /** `factor`: `app`, `all`, or the id of a passkey. */
-  | ({ type: 'RemoveFactor'; factor: string } & KeptSession)
+  | ({ type: 'RemoveFactor'; factor: string } & SurvivingSession)
   | { type: 'UseAppCode'; secret: string; step: number }
   | { type: 'UseRecoveryCode'; digest: string }
   | { type: 'UsePasskey'; id: string; challenge: string }
@@ -44,20 +44,20 @@ export type CredentialsCommand = Timed<
 >;
 
 /** `digests` are recovery code digests, stored only when the first factor is added. */
-type FirstFactor = KeptSession & { readonly digests: readonly string[] };
+type FirstFactor = SurvivingSession & { readonly digests: readonly string[] };
 
 export type CredentialsEvent = Timed<
-  | ({ type: 'OperatorAppAdded'; secret: string; step: number } & KeptSession)
-  | ({ type: 'OperatorPasskeyAdded'; passkey: OperatorPasskey } & KeptSession)
+  | ({ type: 'OperatorAppAdded'; secret: string; step: number } & SurvivingSession)
+  | ({ type: 'OperatorPasskeyAdded'; passkey: OperatorPasskey } & SurvivingSession)
   | { type: 'OperatorRecoveryCodesMade'; digests: readonly string[] }
-  | ({ type: 'OperatorFactorRemoved'; factor: string } & KeptSession)
+  | ({ type: 'OperatorFactorRemoved'; factor: string } & SurvivingSession)
   | { type: 'OperatorAppCodeUsed'; step: number }
   | { type: 'OperatorRecoveryCodeUsed'; digest: string }
   | { type: 'OperatorPasskeyUsed'; id: string; challenge: string }
   | { type: 'OperatorBound'; identity: Identity | null }
 >;
 
-export interface Credentials extends KeptSession {
+export interface Credentials extends SurvivingSession {
   /** `secret` is sealed. */
   readonly app: { readonly secret: string; readonly usedStep: number; readonly at: Instant } | null;
   readonly passkeys: readonly (OperatorPasskey & { readonly at: Instant })[];
@@ -139,7 +139,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
 
   evolve(credentials, event) {
     const { at } = event;
-    const next = ({ keeps }: KeptSession): Credentials => ({
+    const next = ({ keeps }: SurvivingSession): Credentials => ({
       ...credentials,
       generation: credentials.generation + 1,
       keeps,
@@ -152,10 +152,10 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
       case 'OperatorRecoveryCodesMade':
         return { ...credentials, recovery: event.digests };
       case 'OperatorFactorRemoved': {
-        const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
+        const survives = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
         const remaining = {
-          app: stays('app') ? credentials.app : null,
-          passkeys: credentials.passkeys.filter(({ id }) => stays(id)),
+          app: survives('app') ? credentials.app : null,
+          passkeys: credentials.passkeys.filter(({ id }) => survives(id)),
         };
         return { ...next(event), ...remaining, recovery: hasFactor(remaining) ? credentials.recovery : [] };
       }
@@ -166,7 +166,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
       case 'OperatorPasskeyUsed':
         return {
           ...credentials,
-          challenges: [...credentials.challenges, event.challenge].slice(-CHALLENGES_KEPT),
+          challenges: [...credentials.challenges, event.challenge].slice(-RECENT_CHALLENGES_MAX),
         };
       case 'OperatorBound':
         return { ...next({ keeps: null }), identity: event.identity };

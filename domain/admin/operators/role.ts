@@ -21,12 +21,12 @@ export function isRole(text: string): text is Role {
 //
 // Permissions are names. A name that this version does not know grants nothing.
 
-export const ownRoleStream = (name: string): string => `role/${name}`;
+export const customRoleStream = (name: string): string => `role/${name}`;
 
 /** Safe in URLs, log lines and comma-separated lists. */
-export const OWN_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+export const CUSTOM_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
-export type OwnRoleCommand = Timed<
+export type CustomRoleCommand = Timed<
   | { type: 'DefineRole'; name: string; permissions: readonly string[] }
   | {
       type: 'RemoveRole';
@@ -35,16 +35,16 @@ export type OwnRoleCommand = Timed<
     }
 >;
 
-export type OwnRoleEvent = Timed<
+export type CustomRoleEvent = Timed<
   { type: 'RoleDefined'; name: string; permissions: readonly string[] } | { type: 'RoleRemoved' }
 >;
 
-type OwnRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';
+type CustomRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';
 
 /** The role's permissions, or null if it does not exist. */
-type OwnRole = readonly string[] | null;
+type CustomRole = readonly string[] | null;
 
-export const ownRoleDecider: Decider<OwnRoleCommand, OwnRoleEvent, OwnRole, OwnRoleRefusal> = {
+export const customRoleDecider: Decider<CustomRoleCommand, CustomRoleEvent, CustomRole, CustomRoleRefusal> = {
   zero: null,
   schemas: { RoleDefined: 1, RoleRemoved: 1 },
 
@@ -52,7 +52,7 @@ export const ownRoleDecider: Decider<OwnRoleCommand, OwnRoleEvent, OwnRole, OwnR
     switch (command.type) {
       case 'DefineRole': {
         const { name, at } = command;
-        if (!OWN_ROLE_NAME.test(name)) return refuse('malformed-name');
+        if (!CUSTOM_ROLE_NAME.test(name)) return refuse('malformed-name');
         if (isRole(name)) return refuse('built-in-role');
         const permissions = [...new Set(command.permissions)].sort();
         return permissions.join() === role?.join()

@@ -13,7 +13,7 @@ export const SESSION_ABSOLUTE_MS = 12 * 3_600_000; // A working day.
 /** The last credential presented. `app` and `recovery-code` always follow the password; `passkey` may. */
 export type SignInMethod = 'password' | 'app' | 'recovery-code' | 'passkey' | 'provider' | 'break-glass';
 
-export interface Opening {
+export interface SessionStart {
   readonly operator: string;
   readonly method: SignInMethod;
   /** The browser's IP address. */
@@ -28,13 +28,13 @@ export interface Opening {
 
 /** These record what has already happened, so commands and events are the same. A gateway may record them late. */
 export type SessionEvent = Timed<
-  | ({ type: 'OperatorSignedIn' } & Opening)
+  | ({ type: 'OperatorSignedIn' } & SessionStart)
   | { type: 'OperatorSessionUsed' }
   | { type: 'OperatorConfirmed'; method: SignInMethod }
   | { type: 'OperatorSessionEnded' }
 >;
 
-export interface Session extends Opening {
+export interface Session extends SessionStart {
   readonly openedAt: Instant;
   readonly usedAt: Instant;
   readonly isEnded: boolean;
@@ -44,9 +44,9 @@ export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null>
   zero: null,
   schemas: { OperatorSignedIn: 1, OperatorSessionUsed: 1, OperatorConfirmed: 1, OperatorSessionEnded: 1 },
 
-  decide(fact, session) {
-    const isNew = fact.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
-    return isNew ? accept(fact) : accept();
+  decide(event, session) {
+    const isNew = event.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
+    return isNew ? accept(event) : accept();
   },
 
   evolve(session, event) {

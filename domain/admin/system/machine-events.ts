@@ -39,7 +39,7 @@ export const machineStream = (node: string): string => `machine/${node}`;
 /** Commands are recorded as they are, since the action has already happened. */
 export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null> = {
   zero: null,
-  decide: (act) => accept(act),
+  decide: (action) => accept(action),
   evolve: () => null,
   schemas: {
     RunLevelSet: 1,

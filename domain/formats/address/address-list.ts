@@ -8,7 +8,7 @@
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { endOfComment, endOfQuoted } from '#domain/formats/mime/parameters.ts';
-import { withoutEnds } from '#domain/formats/mime/text.ts';
+import { trimCharacters } from '#domain/formats/mime/text.ts';
 import { type Address, type AddressRefusal, parseMailbox } from './address.ts';
 
 interface Field {
@@ -74,25 +74,25 @@ export function parseAddressList(value: string): AddressListResult {
   let inGroup = false;
   let position = 0;
   while (position < value.length) {
-    const piece = readPiece(value, position);
-    if (piece === null) return refuseList('list-syntax');
-    position = piece.end + 1;
-    if (piece.stop === ':') {
-      if (inGroup || piece.angle !== null || piece.bare.trim() === '') return refuseList('list-syntax');
+    const element = readElement(value, position);
+    if (element === null) return refuseList('list-syntax');
+    position = element.end + 1;
+    if (element.stop === ':') {
+      if (inGroup || element.angle !== null || element.bare.trim() === '') return refuseList('list-syntax');
       hasGroup = true;
       inGroup = true;
       continue;
     }
-    if (piece.stop === ';' && !inGroup) return refuseList('list-syntax');
-    if (piece.angle === null && piece.bare.replace(/[( \t]/g, '') === '') {
+    if (element.stop === ';' && !inGroup) return refuseList('list-syntax');
+    if (element.angle === null && element.bare.replace(/[( \t]/g, '') === '') {
       // RFC 5322 §4.4 allows empty elements: only white space and comments between commas.
-      if (piece.stop === ';') inGroup = false;
+      if (element.stop === ';') inGroup = false;
       continue;
     }
-    const mailbox = readMailbox(piece);
+    const mailbox = readMailbox(element);
     if (!('address' in mailbox)) return mailbox;
     mailboxes.push(mailbox);
-    if (piece.stop === ';') inGroup = false;
+    if (element.stop === ';') inGroup = false;
   }
   if (inGroup) return refuseList('list-syntax');
   return { ok: true, mailboxes, hasGroup };
@@ -101,7 +101,7 @@ export function parseAddressList(value: string): AddressListResult {
 const refuseList = (reason: AddressRefusal) => ({ ok: false, reason }) as const;
 
 /** The text between two separators. In `bare`, each comment is replaced by `(`, which no address may contain. */
-interface Piece {
+interface ListElement {
   bare: string;
   words: string;
   angle: string | null;
@@ -110,57 +110,57 @@ interface Piece {
   end: number;
 }
 
-function readPiece(value: string, start: number): Piece | null {
-  const piece: Piece = { bare: '', words: '', angle: null, comment: '', stop: '', end: value.length };
+function readElement(value: string, start: number): ListElement | null {
+  const element: ListElement = { bare: '', words: '', angle: null, comment: '', stop: '', end: value.length };
   for (let i = start; i < value.length; i += 1) {
     const c = value[i]!;
     if (c === '(') {
       const end = endOfComment(value, i);
       if (end === value.length) return null;
-      piece.comment ||= value.slice(i + 1, end);
-      piece.bare += '(';
+      element.comment ||= value.slice(i + 1, end);
+      element.bare += '(';
       i = end;
     } else if (c === '"') {
       const end = endOfQuoted(value, i);
-      if (end === value.length || piece.angle !== null) return null;
-      piece.bare += value.slice(i, end + 1);
-      piece.words += value.slice(i + 1, end).replace(/\\(.)/g, '$1');
+      if (end === value.length || element.angle !== null) return null;
+      element.bare += value.slice(i, end + 1);
+      element.words += value.slice(i + 1, end).replace(/\\(.)/g, '$1');
       i = end;
     } else if (c === '<') {
       const end = endOfAngle(value, i);
-      if (end === -1 || piece.angle !== null) return null;
-      piece.angle = value.slice(i + 1, end);
+      if (end === -1 || element.angle !== null) return null;
+      element.angle = value.slice(i + 1, end);
       i = end;
-    } else if (c === '[' && piece.angle === null) {
+    } else if (c === '[' && element.angle === null) {
       // The colons in a domain literal do not start a group.
       const end = value.indexOf(']', i);
       if (end === -1) return null;
-      piece.bare += value.slice(i, end + 1);
+      element.bare += value.slice(i, end + 1);
       i = end;
     } else if (c === ',' || c === ':' || c === ';') {
-      return { ...piece, stop: c, end: i };
-    } else if (piece.angle !== null && c !== ' ' && c !== '\t') {
+      return { ...element, stop: c, end: i };
+    } else if (element.angle !== null && c !== ' ' && c !== '\t') {
       return null; // Only white space and comments may follow `>`.
     } else {
-      piece.bare += c;
-      piece.words += c;
+      element.bare += c;
+      element.words += c;
     }
   }
-  return piece;
+  return element;
 }
 
-function readMailbox(piece: Piece): ListedMailbox | ReturnType<typeof refuseList> {
-  if (piece.angle !== null) {
-    const inAngle = withoutEnds(piece.angle);
+function readMailbox(element: ListElement): ListedMailbox | ReturnType<typeof refuseList> {
+  if (element.angle !== null) {
+    const inAngle = trimCharacters(element.angle);
     // Some parsers take an address in an unquoted display name for the real one, so it must be quoted or identical.
-    const unquoted = piece.bare.replace(/"(?:[^"\\]|\\.)*"/g, '').trim();
+    const unquoted = element.bare.replace(/"(?:[^"\\]|\\.)*"/g, '').trim();
     if (unquoted.includes('@') && unquoted !== inAngle) return refuseList('several-at');
     const result = parseMailbox(inAngle);
     if (!result.ok) return result;
-    return { address: result.address, name: displayName(piece.words) || displayName(piece.comment) };
+    return { address: result.address, name: displayName(element.words) || displayName(element.comment) };
   }
-  const result = parseMailbox(withoutEnds(piece.bare, '( \t'));
-  return result.ok ? { address: result.address, name: displayName(piece.comment) } : result;
+  const result = parseMailbox(trimCharacters(element.bare, '( \t'));
+  return result.ok ? { address: result.address, name: displayName(element.comment) } : result;
 }
 
 function displayName(text: string): string {

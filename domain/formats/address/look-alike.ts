@@ -70,13 +70,13 @@ export function joinSkeleton(parts: Iterable<string>): string {
 export const skeletonOf = (text: string): string => joinSkeleton(Array.from(text, skeletonOfCharacter));
 
 /** A skeleton and, for each of its letters, the index of the source character. */
-export interface PlacedSkeleton {
+export interface IndexedSkeleton {
   readonly letters: readonly string[];
   readonly offsets: readonly number[];
 }
 
 /** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
-export function placedSkeleton(characters: readonly string[]): PlacedSkeleton {
+export function indexedSkeleton(characters: readonly string[]): IndexedSkeleton {
   let letters: string[] = [];
   let offsets: number[] = [];
   for (const [index, character] of characters.entries()) {
@@ -90,17 +90,17 @@ export function placedSkeleton(characters: readonly string[]): PlacedSkeleton {
     ['v', 'v', 'w'],
     ['aou', 'e', null],
   ] as const) {
-    const kept: string[] = [];
-    const keptOffsets: number[] = [];
+    const mergedLetters: string[] = [];
+    const mergedOffsets: number[] = [];
     for (let at = 0; at < letters.length; at += 1) {
       const letter = letters[at] as string;
       const isPair = first.includes(letter) && letters[at + 1] === second;
-      kept.push(isPair ? (joined ?? letter) : letter);
-      keptOffsets.push(offsets[at] as number);
+      mergedLetters.push(isPair ? (joined ?? letter) : letter);
+      mergedOffsets.push(offsets[at] as number);
       if (isPair) at += 1;
     }
-    letters = kept;
-    offsets = keptOffsets;
+    letters = mergedLetters;
+    offsets = mergedOffsets;
   }
   return { letters, offsets };
 }

@@ -24,7 +24,7 @@ export function writtenAddresses(text: string): string[] {
   let quoted: string | null = null;
   /** Words that are not an address may be the first half of a name with a comma: `Doe, Jo <jo@example.org>`. */
   let surname: string | null = null;
-  const endPiece = (): void => {
+  const endItem = (): void => {
     if (quoted !== null && words.length === 0) found.push(...writtenAddresses(quoted));
     else if (words.length > 1 && !areAlike(words)) found.push(words.join(' '));
     else found.push(...words);
@@ -35,20 +35,20 @@ export function writtenAddresses(text: string): string[] {
     if (separator !== undefined) {
       const before = found.length;
       const plain = quoted === null && words.length > 0 && !words.some((w) => ADDRESS_LIKE.test(w));
-      endPiece();
+      endItem();
       surname = plain && separator === ',' ? (found[before] ?? null) : null;
     } else if (address !== undefined) {
       const other = words.some((w) => w.includes('@') && w !== address.trim());
       if (surname !== null) found.pop();
-      found.push(other ? `${words.join(' ')} <${address}>` : bare(address.trim()));
+      found.push(other ? `${words.join(' ')} <${address}>` : stripDecoration(address.trim()));
       words = [];
       quoted = null;
       surname = null;
     } else if (name !== undefined) quoted = name.slice(1, -1).replace(/\\(.)/g, '$1');
-    else if (quotedLocal !== undefined || word !== undefined) words.push(bare(quotedLocal ?? all));
+    else if (quotedLocal !== undefined || word !== undefined) words.push(stripDecoration(quotedLocal ?? all));
     else if (all.trim() !== '') words.push(all); // An unmatched bracket or quote, which is rejected later.
   }
-  endPiece();
+  endItem();
   return found;
 }
 
@@ -61,4 +61,4 @@ const clean = (text: string): string =>
   text.normalize('NFC').replace(INVISIBLE, '').replace(CURLY_QUOTES, '"').replace(COMMENT, ' ');
 
 /** Strips a `mailto:` prefix and a sentence's full stop. */
-const bare = (word: string): string => word.replace(/^mailto:/i, '').replace(/(?<=[^.])\.$/, '');
+const stripDecoration = (word: string): string => word.replace(/^mailto:/i, '').replace(/(?<=[^.])\.$/, '');

@@ -139,9 +139,11 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     return { steps: null, encoding: null, sevenBit };
   }
   // A file's line endings are part of its content.
-  const isExact = isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || lacksFinalCrlf);
-  const encoding = isExact && isIdentity(declared) ? 'base64' : encodingFor(declared, findings, isText);
-  const transforms: Transform[] = isText && !findings.hasNul && !isExact ? ['crlf'] : [];
+  const keepsLineEndings =
+    isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || lacksFinalCrlf);
+  const encoding =
+    keepsLineEndings && isIdentity(declared) ? 'base64' : encodingFor(declared, findings, isText);
+  const transforms: Transform[] = isText && !findings.hasNul && !keepsLineEndings ? ['crlf'] : [];
   if (encoding !== '7bit') transforms.push(encoding === 'base64' ? 'to-base64' : 'to-quoted-printable');
   const step: Step = { start: entity.bodyStart, end: entity.end, decode: declared, transforms };
   const lacksCharset = /^(?:us-ascii)?$/i.test(entity.contentType.parameters.get('charset') ?? '');
@@ -229,11 +231,13 @@ function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: 
   const unchanged =
     isSevenBit(inspect([original])) && (child.bodyStart > child.headerEnd || child.end === child.headerEnd);
   const { fields } = child.header;
-  const kept = inMultipart ? fields.filter((field) => !isStrippedInTransit(field.key)) : fields;
-  if (encoding === null && unchanged && kept.length === fields.length) {
+  const retainedFields = inMultipart ? fields.filter((field) => !isStrippedInTransit(field.key)) : fields;
+  if (encoding === null && unchanged && retainedFields.length === fields.length) {
     return { steps: [copy(child.start, child.bodyStart)], changed: false, sevenBit: true };
   }
-  const others = kept.filter((field) => !isContentField(field)).map((field) => normaliseField(field));
+  const others = retainedFields
+    .filter((field) => !isContentField(field))
+    .map((field) => normaliseField(field));
   const bytes = Buffer.concat([...others, contentFields(child, encoding, charset), asciiBytes('\r\n')]);
   return { steps: [{ bytes }], changed: true, sevenBit: isSevenBit(inspect([bytes])) };
 }

@@ -4,7 +4,7 @@
  */
 
 import { Buffer } from 'node:buffer';
-import { beginsField, HEADER_BYTES_MAX, isMailboxLine } from './header.ts';
+import { beginsField, HEADER_BYTES_MAX, isMboxSeparator } from './header.ts';
 import type { Octets } from './octets.ts';
 import { bufferOver, latin1Text } from './text.ts';
 
@@ -28,11 +28,11 @@ class ByteWindow {
   /** Drops the bytes before `keepFrom` and appends the next chunk. Returns false at the end of the input. */
   more(keepFrom: number): boolean {
     // Copy first, because requesting the next chunk invalidates the current one.
-    const kept = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
-    this.start = this.end - kept.length;
+    const retained = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
+    this.start = this.end - retained.length;
     const next = this.#pieces.next();
-    if (next.done === true) this.bytes = kept;
-    else this.bytes = kept.length === 0 ? bufferOver(next.value) : Buffer.concat([kept, next.value]);
+    if (next.done === true) this.bytes = retained;
+    else this.bytes = retained.length === 0 ? bufferOver(next.value) : Buffer.concat([retained, next.value]);
     return next.done !== true;
   }
 
@@ -115,7 +115,7 @@ export class DelimiterReader {
    */
   readHeaderLines(start: number): HeaderLines | null {
     let line = start;
-    let mailboxLineEnd = -1;
+    let mboxSeparatorEnd = -1;
     while (true) {
       const lf = this.#lineFeedFrom(line, start);
       if (lf === -2) return null;
@@ -133,10 +133,10 @@ export class DelimiterReader {
           return { headerEnd, bodyStart: headerEnd, ended: false, textFollows: false, delimiter };
         }
       }
-      if (line === start && isMailboxLine(this.#view(line, end))) mailboxLineEnd = end;
+      if (line === start && isMboxSeparator(this.#view(line, end))) mboxSeparatorEnd = end;
       else if (line === start || !isBlank(first)) {
         if (!beginsField(this.#view(line, end)) && !this.#headerContinues(start, line, end)) {
-          const headerEnd = line === mailboxLineEnd ? start : line; // `From` was the start of a sentence.
+          const headerEnd = line === mboxSeparatorEnd ? start : line; // `From` was the start of a sentence.
           return { headerEnd, bodyStart: headerEnd, ended: false, textFollows: true, delimiter: null };
         }
       }
@@ -151,9 +151,9 @@ export class DelimiterReader {
    * Decides whether the non-field line [odd, from) is a damaged header line (a field broken in two) rather than the
    * first line of the body. That is assumed if a once-only field that has not been seen yet follows soon.
    */
-  #headerContinues(start: number, odd: number, from: number): boolean {
-    const seen = new Set(fieldNames(this.#view(start, odd)));
-    let line = odd;
+  #headerContinues(start: number, badLine: number, from: number): boolean {
+    const seen = new Set(fieldNames(this.#view(start, badLine)));
+    let line = badLine;
     let end = from;
     for (let lines = 0; lines < LOOKAHEAD_LINES_MAX; lines += 1) {
       const text = latin1Text(this.#view(line, end));

@@ -6,7 +6,7 @@
  * Consulted only when a header is not followed by an empty line. `Status`, `Path`, `Language` and similar names are
  * also registered, but are omitted because they are more common in script-generated text than in headers.
  */
-const NAMES = new Set(
+const KNOWN_NAMES = new Set(
   (
     'apparently-to archived-at authentication-results auto-submitted autocrypt autoforwarded autosubmitted bcc cc ' +
     'comments date deferred-delivery delivered-to delivery-date disposition-notification-options ' +
@@ -19,7 +19,7 @@ const NAMES = new Set(
 );
 
 /** RFC 5322 §3.6: at most once in a header. */
-const ONCE = new Set([
+const SINGLETONS = new Set([
   'date',
   'from',
   'sender',
@@ -68,7 +68,7 @@ export const isStrippedInTransit = (key: string): boolean => STRIPPED.has(key);
 export const isNeverProtected = (key: string): boolean =>
   isStructural(key) || isTrace(key) || key === 'bcc' || key === 'hp-outer';
 
-const SHOWN = new Set([
+const USER_FACING = new Set([
   'from',
   'sender',
   'reply-to',
@@ -94,9 +94,9 @@ const SHOWN = new Set([
 ]);
 
 /** RFC 9788 §1.1.2: fields that a mail client displays or acts on. In a protected message, only the protected copies count. */
-export const isShown = (key: string): boolean => SHOWN.has(key);
+export const isUserFacing = (key: string): boolean => USER_FACING.has(key);
 
 export const isKnownName = (key: string): boolean =>
-  NAMES.has(key) || /^(?:x|content|list|resent|arc|original|downgraded)-/.test(key);
+  KNOWN_NAMES.has(key) || /^(?:x|content|list|resent|arc|original|downgraded)-/.test(key);
 
-export const isSingleton = (key: string): boolean => ONCE.has(key);
+export const isSingleton = (key: string): boolean => SINGLETONS.has(key);

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import type { Octets } from './octets.ts';
 
-const WITH_LINE_END_MAX = 1000;
+const LINE_WITH_CRLF_OCTETS_MAX = 1000;
 
 export interface Findings {
   readonly sizeBytes: number;
@@ -125,13 +125,13 @@ export function hasLongLine(pieces: Iterable<Uint8Array>): boolean {
   for (const piece of pieces) {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
     let start = -carried;
-    while (octets.length - start >= WITH_LINE_END_MAX) {
-      const end = octets.lastIndexOf(LF, start + WITH_LINE_END_MAX - 1);
+    while (octets.length - start >= LINE_WITH_CRLF_OCTETS_MAX) {
+      const end = octets.lastIndexOf(LF, start + LINE_WITH_CRLF_OCTETS_MAX - 1);
       if (end < Math.max(start, 0)) return true;
       start = end + 1;
     }
     const last = octets.lastIndexOf(LF);
     carried = octets.length - (last < 0 ? start : last + 1);
   }
-  return carried > WITH_LINE_END_MAX - 2;
+  return carried > LINE_WITH_CRLF_OCTETS_MAX - 2;
 }

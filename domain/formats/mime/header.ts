@@ -6,7 +6,7 @@
  */
 
 import { encodeWords } from './encoded-word.ts';
-import { bufferOver, fieldText, isAscii, latin1Text, utf8Bytes, withoutEnds } from './text.ts';
+import { bufferOver, fieldText, isAscii, latin1Text, trimCharacters, utf8Bytes } from './text.ts';
 
 /** Postfix truncates at 100 KiB and Exchange rejects at 256 KiB. Long `To` and `Received` lists stay far below that. */
 export const HEADER_BYTES_MAX = 262_144;
@@ -48,7 +48,7 @@ export class HeaderField {
 
   /** The value, unfolded (RFC 5322 §2.2.3: only line endings are removed) and trimmed. Encoded words are not decoded. */
   get value(): string {
-    this.#value ??= withoutEnds(fieldText(this.#raw.subarray(this.#colon + 1)).replace(/\r?\n/g, ''));
+    this.#value ??= trimCharacters(fieldText(this.#raw.subarray(this.#colon + 1)).replace(/\r?\n/g, ''));
     return this.#value;
   }
 }
@@ -99,10 +99,10 @@ function endOfLine(buffer: Uint8Array, from: number): number {
 const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
 
 /** The separator line of an mbox file: `From user Fri Dec 18 10:00:00 2026`. */
-const MAILBOX_LINE = /^>*From \S+ .*\d\d:\d\d/;
+const MBOX_SEPARATOR = /^>*From \S+ .*\d\d:\d\d/;
 
-export function isMailboxLine(line: Uint8Array): boolean {
-  return (line[0] === 0x46 || line[0] === 0x3e) && MAILBOX_LINE.test(latin1Text(line.subarray(0, 200)));
+export function isMboxSeparator(line: Uint8Array): boolean {
+  return (line[0] === 0x46 || line[0] === 0x3e) && MBOX_SEPARATOR.test(latin1Text(line.subarray(0, 200)));
 }
 
 /** Whether a line starts a field. A URL does not count. */
@@ -131,8 +131,8 @@ export class HeaderFieldRefused extends Error {
 }
 
 /** The recommended and the maximum line length of RFC 5322 §2.1.1, excluding CRLF. */
-const LINE_SHOULD = 78;
-const LINE_MUST = 998;
+const LINE_LENGTH_RECOMMENDED = 78;
+const LINE_LENGTH_MAX = 998;
 
 /**
  * Writes an unstructured field (Subject, Comments), folded at 78 characters and encoded (RFC 2047) unless it is plain
@@ -185,7 +185,11 @@ function writeField(name: string, value: string): Uint8Array {
   let line = `${name}:`;
   // Each word keeps its leading white space, so that unfolding restores the value.
   for (const word of ` ${value}`.match(/[ \t]+[^ \t]*/g)!) {
-    if (line.length + word.length > LINE_SHOULD && lines.length + line.length > 0 && word.trim() !== '') {
+    if (
+      line.length + word.length > LINE_LENGTH_RECOMMENDED &&
+      lines.length + line.length > 0 &&
+      word.trim() !== ''
+    ) {
       if (line.length > name.length + 1 || lines.length > 0) {
         lines.push(line);
         line = word;
@@ -195,6 +199,6 @@ function writeField(name: string, value: string): Uint8Array {
     line += word;
   }
   lines.push(line);
-  if (lines.some((l) => l.length > LINE_MUST)) throw new HeaderFieldRefused('line-too-long');
+  if (lines.some((l) => l.length > LINE_LENGTH_MAX)) throw new HeaderFieldRefused('line-too-long');
   return utf8Bytes(`${lines.join('\r\n')}\r\n`);
 }

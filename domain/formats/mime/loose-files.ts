@@ -7,11 +7,11 @@ import { joinOctets, type Octets, windowOf } from './octets.ts';
 import type { MimeEntity } from './tree.ts';
 
 /** In message order. */
-export function looseFiles(root: MimeEntity): MimeEntity[] {
+export function detachableFiles(root: MimeEntity): MimeEntity[] {
   if (root.contentType.value !== 'multipart/mixed') return [];
   const names = root.children.map(fileNameOf);
   return root.children.flatMap((part, at) => {
-    if (part.children.length > 0) return looseFiles(part);
+    if (part.children.length > 0) return detachableFiles(part);
     const name = names[at] ?? '';
     // Keep a file that is accompanied by a detached signature, such as `bob.asc.sig`.
     return names.some((other) => name !== '' && other.startsWith(`${name}.`)) ? [] : [part];

@@ -123,7 +123,7 @@ export function* decodeQuotedPrintable(pieces: Iterable<Uint8Array>): Generator<
 }
 
 /** Trailing white space is deleted (RFC 2045 §6.7 (3)), but a run longer than this is treated as content. */
-const SPACES_KEPT_MAX = 1_000;
+const PENDING_SPACES_MAX = 1_000;
 
 class Decoder {
   #out = Buffer.alloc(0);
@@ -162,7 +162,7 @@ class Decoder {
   }
 
   #takeText(octet: number): void {
-    if (isSpace(octet) && this.#spaces.length < SPACES_KEPT_MAX) {
+    if (isSpace(octet) && this.#spaces.length < PENDING_SPACES_MAX) {
       this.#spaces.push(octet);
       return;
     }
@@ -192,7 +192,7 @@ class Decoder {
       this.#state = 'text';
       this.#spaces.length = 0;
       return;
-    } else if ((octet === CR || isSpace(octet)) && this.#spaces.length < SPACES_KEPT_MAX) {
+    } else if ((octet === CR || isSpace(octet)) && this.#spaces.length < PENDING_SPACES_MAX) {
       this.#state = 'break';
       this.#spaces.push(octet);
       return;
@@ -211,7 +211,7 @@ class Decoder {
 
 /** The end of a run of literal text: before `=`, a line ending, or white space that may precede one. */
 function endOfPlainRun(piece: Uint8Array, start: number): number {
-  const stop = Math.min(piece.length, start + SPACES_KEPT_MAX); // Bounds the backward scan, which keeps the time linear.
+  const stop = Math.min(piece.length, start + PENDING_SPACES_MAX); // Bounds the backward scan, which keeps the time linear.
   let end = start;
   while (end < stop) {
     const octet = piece[end]!;

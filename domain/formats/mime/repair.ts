@@ -89,14 +89,14 @@ class Writer {
 }
 
 /** Clients would no longer recognise these types if they were wrapped in another multipart. */
-const SEALED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
+const SIGNED_OR_ENCRYPTED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
 
 /** `newBoundary` is null inside an attached message, which may serve as evidence: only its syntax is repaired. */
 function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => string) | null): void {
   const type = entity.contentType.value;
-  const isSealed = SEALED.test(type);
-  if (!isSealed && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
-  const stray = newBoundary === null || isSealed ? null : strayTexts(writer.octets, entity);
+  const isProtected = SIGNED_OR_ENCRYPTED.test(type);
+  if (!isProtected && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
+  const stray = newBoundary === null || isProtected ? null : strayTexts(writer.octets, entity);
   if (newBoundary !== null && stray !== null) {
     wrap(writer, entity, stray, newBoundary);
     return;
@@ -109,7 +109,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
     writer.copy(fieldsEnd, bodyStart);
   } else if (bodyStart === headerEnd && end > bodyStart) writer.write(asciiBytes('\r\n'));
   else writer.copy(headerEnd, bodyStart);
-  if (isSealed) writer.copy(bodyStart, end);
+  if (isProtected) writer.copy(bodyStart, end);
   else writeBody(writer, entity, bodyStart, end, newBoundary);
 }
 

@@ -26,8 +26,8 @@ export function sevenBitForm(octets: Octets): SevenBitForm | null {
   const entity = parsed.mail;
   const { encoding, charset, body } = prepareForSigning(octets, entity, 'smime');
   const header = octets.slice(entity.start, entity.headerEnd);
-  const isKept = encoding === null && charset === null && header.every((octet) => octet < 0x80);
-  const fields = isKept ? header : encodedHeader(entity, encoding, charset);
+  const isHeaderUnchanged = encoding === null && charset === null && header.every((octet) => octet < 0x80);
+  const fields = isHeaderUnchanged ? header : encodedHeader(entity, encoding, charset);
   const pieces = (): Iterable<Uint8Array> => entityPieces(fields, body());
   return { findings: inspect(pieces()), pieces };
 }

@@ -4,7 +4,7 @@
  * 2046 §5.1.1).
  */
 import { Buffer } from 'node:buffer';
-import { isMailboxLine, structuredField } from './header.ts';
+import { isMboxSeparator, structuredField } from './header.ts';
 import { linesOf } from './lines.ts';
 import type { Octets } from './octets.ts';
 import { asciiBytes, isAscii, latin1Text } from './text.ts';
@@ -27,7 +27,7 @@ export interface StrayTexts {
 
 export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | null {
   const malformedLines = entity.header.malformed
-    .filter(({ raw }) => !isMailboxLine(raw))
+    .filter(({ raw }) => !isMboxSeparator(raw))
     .map(({ raw }) => raw);
   const before: Uint8Array[] = malformedLines.length > 0 ? [Buffer.concat(malformedLines)] : [];
   const isMultipart = entity.children.length > 0 && entity.contentType.value.startsWith('multipart/');

@@ -65,7 +65,7 @@ export function isAscii(text: string): boolean {
  * Trims these characters from both ends. An end-anchored regular expression would restart at every blank in the text,
  * which takes minutes on a field full of them.
  */
-export function withoutEnds(text: string, characters = ' \t'): string {
+export function trimCharacters(text: string, characters = ' \t'): string {
   let start = 0;
   let end = text.length;
   while (start < end && characters.includes(text[start]!)) start += 1;

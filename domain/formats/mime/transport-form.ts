@@ -26,13 +26,15 @@ export function transportForm(octets: Octets, root: MimeEntity): TransportForm |
   const findings = inspect(octets.chunks());
   if (!isBinary(findings) && endsWithCrlf(octets, root.end)) return null;
   const changed = new Set<MimeEntity>();
-  const mark = (entity: MimeEntity, isSigned: boolean): boolean => {
-    const below = entity.children.map((child) => mark(child, isSigned || child === signedContent(entity)));
-    if (below.length === 0 ? needsBase64(octets, entity, isSigned) : below.includes(true))
+  const markChanged = (entity: MimeEntity, isSigned: boolean): boolean => {
+    const childChanges = entity.children.map((child) =>
+      markChanged(child, isSigned || child === signedContent(entity)),
+    );
+    if (childChanges.length === 0 ? needsBase64(octets, entity, isSigned) : childChanges.includes(true))
       changed.add(entity);
     return changed.has(entity);
   };
-  if (!mark(root, false) && !findings.hasBareLineEnd) return null;
+  if (!markChanged(root, false) && !findings.hasBareLineEnd) return null;
   const unsigned: MimeEntity[] = [];
   for (const entity of entitiesOf(root)) {
     const content = signedContent(entity);
@@ -88,17 +90,17 @@ function* rewritten(
   changed: ReadonlySet<MimeEntity>,
   entity: MimeEntity,
   isMessage: boolean,
-  place = entity,
+  replaced = entity,
 ): Generator<Uint8Array> {
   const text = (start: number, end: number) => lineEndsToCrlf(octets.chunks(start, end));
   if (!changed.has(entity)) return yield* text(entity.start, entity.end);
   const content = signedContent(entity);
-  if (content && changed.has(content)) return yield* rewritten(octets, changed, content, isMessage, place);
+  if (content && changed.has(content)) return yield* rewritten(octets, changed, content, isMessage, replaced);
   const isLeaf = entity.children.length === 0;
-  if (isLeaf || place !== entity) {
+  if (isLeaf || replaced !== entity) {
     const others = isMessage
-      ? [messageFields(place)]
-      : place.header.fields.filter((field) => !isContentField(field)).map(terminatedField);
+      ? [messageFields(replaced)]
+      : replaced.header.fields.filter((field) => !isContentField(field)).map(terminatedField);
     yield* lineEndsToCrlf([...others, contentFields(entity, isLeaf ? 'base64' : null), asciiBytes('\r\n')]);
   } else yield* text(entity.start, entity.bodyStart);
   if (isLeaf) return yield* encodeBase64(octets.chunks(entity.bodyStart, entity.end));

@@ -53,8 +53,8 @@ export interface MimeEntity {
   readonly defects: readonly MimeDefect[];
 }
 
-type Draft = { -readonly [K in keyof MimeEntity]: MimeEntity[K] } & {
-  children: Draft[];
+type MutableEntity = { -readonly [K in keyof MimeEntity]: MimeEntity[K] } & {
+  children: MutableEntity[];
   defects: MimeDefect[];
 };
 /** `message/global` is the same with UTF-8 header fields (RFC 6532 §3.7). */
@@ -80,17 +80,17 @@ export function* entitiesOf(entity: MimeEntity): Generator<MimeEntity> {
 class TreeReader {
   readonly lines: DelimiterReader;
   readonly #sizeBytes: number;
-  root: Draft | null = null;
+  root: MutableEntity | null = null;
   /** The open entities, outermost first. */
-  readonly #open: Draft[] = [];
+  readonly #open: MutableEntity[] = [];
   /** The active boundaries, each with the open multiparts that use it, innermost last. */
-  readonly #awaited = new Map<string, Draft[]>();
+  readonly #activeBoundaries = new Map<string, MutableEntity[]>();
   #parts = 0;
   #headersBytes = 0;
   #at = 0;
 
   constructor(octets: Octets) {
-    this.lines = new DelimiterReader(octets, (boundary) => this.#awaited.has(boundary));
+    this.lines = new DelimiterReader(octets, (boundary) => this.#activeBoundaries.has(boundary));
     this.#sizeBytes = octets.sizeBytes;
   }
 
@@ -99,17 +99,18 @@ class TreeReader {
     let next: Delimiter | null | string = this.#openEntity('text/plain');
     while (true) {
       if (typeof next === 'string') return next;
-      const delimiter: Delimiter | null = next ?? (this.#awaited.size > 0 ? this.lines.find(this.#at) : null);
+      const delimiter: Delimiter | null =
+        next ?? (this.#activeBoundaries.size > 0 ? this.lines.find(this.#at) : null);
       if (delimiter === null) break;
-      const multipart = this.#awaited.get(delimiter.boundary)!.at(-1)!;
+      const multipart = this.#activeBoundaries.get(delimiter.boundary)!.at(-1)!;
       this.#endInside(multipart, delimiter.start);
       if (multipart.children.length === 0) {
         multipart.preambleEnd = Math.max(delimiter.start, multipart.bodyStart);
       }
       this.#at = delimiter.end;
       multipart.epilogueStart = delimiter.end;
-      const settled: MimeDefect = delimiter.closes ? 'not-closed' : 'no-parts';
-      multipart.defects = multipart.defects.filter((defect) => defect !== settled);
+      const resolvedDefect: MimeDefect = delimiter.closes ? 'not-closed' : 'no-parts';
+      multipart.defects = multipart.defects.filter((defect) => defect !== resolvedDefect);
       next = null;
       const isDigest = multipart.contentType.value === 'multipart/digest'; // RFC 2046 §5.1.5
       if (delimiter.closes) this.#releaseBoundary(multipart);
@@ -137,7 +138,7 @@ class TreeReader {
     }
     this.#headersBytes += lines.headerEnd - start;
     if (this.#headersBytes > HEADERS_BYTES_MAX) return 'total header size too large';
-    const entity = draftOf(header, bodyStart, defaultType);
+    const entity = newEntity(header, bodyStart, defaultType);
     if (textFollows) entity.defects.push('header-malformed');
     if (!lines.ended) entity.defects.push('header-not-ended');
     if (this.root === null) this.root = entity;
@@ -147,7 +148,7 @@ class TreeReader {
     return lines.delimiter ?? this.#descend(entity);
   }
 
-  #descend(entity: Draft): Delimiter | null | string {
+  #descend(entity: MutableEntity): Delimiter | null | string {
     const type = entity.contentType.value;
     const isMultipart = type.startsWith('multipart/');
     if (!isMultipart && !isMessage(type)) return null;
@@ -164,14 +165,14 @@ class TreeReader {
       return null;
     }
     entity.defects.push('no-parts', 'not-closed'); // Cleared when the delimiters are found.
-    const waiting = this.#awaited.get(boundary);
-    if (waiting === undefined) this.#awaited.set(boundary, [entity]);
+    const waiting = this.#activeBoundaries.get(boundary);
+    if (waiting === undefined) this.#activeBoundaries.set(boundary, [entity]);
     else waiting.push(entity);
     return null;
   }
 
   /** Ends every open entity within `multipart` (all of them for null) at `end`. */
-  #endInside(multipart: Draft | null, end: number): void {
+  #endInside(multipart: MutableEntity | null, end: number): void {
     while (this.#open.length > 0 && this.#open.at(-1) !== multipart) {
       const entity = this.#open.pop()!;
       entity.end = Math.max(end, entity.start);
@@ -186,23 +187,23 @@ class TreeReader {
   }
 
   /** Deactivates the multipart's boundary. */
-  #releaseBoundary(multipart: Draft): void {
+  #releaseBoundary(multipart: MutableEntity): void {
     const boundary = boundaryOf(multipart);
-    const waiting = this.#awaited.get(boundary);
+    const waiting = this.#activeBoundaries.get(boundary);
     if (waiting?.at(-1) !== multipart) return;
-    if (waiting.length === 1) this.#awaited.delete(boundary);
+    if (waiting.length === 1) this.#activeBoundaries.delete(boundary);
     else waiting.pop();
   }
 }
 
 /** One character per octet, for comparison with delimiter lines. A boundary cannot end with a space (RFC 2046 §5.1.1). */
-function boundaryOf(entity: Draft): string {
+function boundaryOf(entity: MutableEntity): string {
   return Buffer.from(entity.contentType.parameters.get('boundary') ?? '', 'utf8')
     .toString('latin1')
     .trimEnd();
 }
 
-function draftOf(header: Header, bodyStart: number, defaultType: string): Draft {
+function newEntity(header: Header, bodyStart: number, defaultType: string): MutableEntity {
   const defects: MimeDefect[] = header.malformed.length > 0 ? ['header-malformed'] : [];
   let contentType: Parameterised = { value: defaultType, parameters: new Map(), malformed: false };
   const given = firstValue(header, 'content-type');

@@ -14,7 +14,7 @@ export function endOfFields({ start, fields, malformed }: Header): number {
   let count = fields.length;
   while (count > 0 && isText(fields, count - 1)) count -= 1;
   const last = fields[count - 1];
-  if (last !== undefined) return last.start + ownLinesOf(last);
+  if (last !== undefined) return last.start + fieldSizeWithoutText(last);
   return malformed[0]?.end ?? start; // An mbox separator line, or nothing.
 }
 
@@ -32,7 +32,7 @@ export function endOfScriptFields(header: Header): number {
 
 function isText(fields: readonly HeaderField[], index: number): boolean {
   const { key, value } = fields[index]!;
-  if (!isKnownName(key) || FORMS.get(key)?.test(value) === false) return true;
+  if (!isKnownName(key) || VALUE_PATTERNS.get(key)?.test(value) === false) return true;
   return isSingleton(key) && fields.findIndex((field) => field.key === key) < index;
 }
 
@@ -41,19 +41,19 @@ function isText(fields: readonly HeaderField[], index: number): boolean {
  * and an empty `Cc:` are fields. So is the first From, whatever its value, because many servers reject a message
  * without one.
  */
-const FORMS = new Map([
+const VALUE_PATTERNS = new Map([
   ['date', /\d:\d\d|\d[ -][a-z]{3}[ -]\d/i],
   ['message-id', /[<@]/],
   ...['sender', 'reply-to', 'to', 'cc'].map((key) => [key, /[@:]|^\S*$/] as const),
 ]);
 
 /** RFC 5322 §2.1.1. Programs fold a line when the next word would exceed this length. */
-const LINE_SHOULD = 78;
+const LINE_LENGTH_RECOMMENDED = 78;
 /** Some programs fold this many characters earlier. */
 const FOLDED_EARLY = 18;
 
 /** The size of the field without any indented body text. A folded line is either long or ends in the middle of a list. */
-function ownLinesOf(field: HeaderField): number {
+function fieldSizeWithoutText(field: HeaderField): number {
   const lines = latin1Text(field.raw).match(/[^\n]*\n|[^\n]+$/g) ?? [];
   let size = lines[0]?.length ?? 0;
   for (let i = 1; i < lines.length; i += 1) {
@@ -62,7 +62,7 @@ function ownLinesOf(field: HeaderField): number {
     const isFolded =
       /[;,:=]$/.test(before) ||
       /^[<=]/.test(word) ||
-      before.length + 1 + word.length > LINE_SHOULD - FOLDED_EARLY;
+      before.length + 1 + word.length > LINE_LENGTH_RECOMMENDED - FOLDED_EARLY;
     if (!isFolded && word !== '') return size;
     size += lines[i]!.length;
   }

@@ -52,8 +52,9 @@ export function addressPatternProblems(written: string | readonly string[]): str
   if (patterns.length === 0) return ['an address or a domain is missing'];
   return patterns.flatMap((pattern) => {
     if (isRegExp(pattern)) return [regExpProblem(pattern) ?? []].flat();
-    return canMatch(pattern) ? [] : [`'${pattern}' can never match: ${FORMS}`];
+    return canMatch(pattern) ? [] : [`'${pattern}' can never match: ${SYNTAX_HINT}`];
   });
 }
 
-const FORMS = 'write jo@example.org, example.org for a whole domain, or .example.org for its subdomains';
+const SYNTAX_HINT =
+  'write jo@example.org, example.org for a whole domain, or .example.org for its subdomains';

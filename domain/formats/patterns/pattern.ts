@@ -125,8 +125,8 @@ function compileTextRegExp(pattern: string): Matcher | null {
   if (!matches) return null;
   return (value) => {
     if (matches(value)) return true;
-    const seen = comparable(value);
-    return seen !== value.toLowerCase() && matches(seen);
+    const normalised = comparable(value);
+    return normalised !== value.toLowerCase() && matches(normalised);
   };
 }
 
@@ -154,18 +154,18 @@ function matchesWildcard(pattern: string, value: string): boolean {
   let p = 0;
   let v = 0;
   let star = -1;
-  let mark = 0;
+  let resumeAt = 0;
   while (v < value.length) {
     const code = p < pattern.length ? pattern.charCodeAt(p) : -1;
     if (code === STAR) {
       star = p++;
-      mark = v;
+      resumeAt = v;
     } else if (code === QUESTION || code === value.charCodeAt(v)) {
       p++;
       v++;
     } else if (star >= 0) {
       p = star + 1;
-      v = ++mark;
+      v = ++resumeAt;
     } else return false;
   }
   while (pattern.charCodeAt(p) === STAR) p++;

@@ -40,12 +40,12 @@ export function partsOf(
   settings: PartSettings,
 ): OutlookParts {
   const { html, text, files, messageClass } = message;
-  const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? sealedPart(files) : null;
+  const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? smimePart(files) : null;
   const meeting = meetingOf(message, people);
-  const shown = new Set(files.filter((file) => isShownIn(file, html?.text ?? '')));
+  const inlineFiles = new Set(files.filter((file) => isReferencedIn(file, html?.text ?? '')));
   const page =
     html && entity([['Content-Type', `text/html; ${formatParameter('charset', html.charset)}`]], html.octets);
-  const pictures = [...shown].map((file) => filePart(file, people, settings, 'inline'));
+  const pictures = [...inlineFiles].map((file) => filePart(file, people, settings, 'inline'));
   return {
     plain: text.trim() === '' ? null : textPart(text),
     rich:
@@ -60,7 +60,7 @@ export function partsOf(
         utf8Bytes(meeting.text),
       ),
     files: files
-      .filter((file) => !shown.has(file))
+      .filter((file) => !inlineFiles.has(file))
       .map((file) => filePart(file, people, settings, 'attachment')),
     sealed,
   };
@@ -76,8 +76,8 @@ export function mixed(parts: readonly (Part | null)[], settings: PartSettings): 
 }
 
 function oneOf(type: string, parts: readonly (Part | null)[], settings: PartSettings): Part | null {
-  const present = parts.filter((part) => part !== null);
-  return present.length > 1 ? joined(type, present, settings) : (present[0] ?? null);
+  const nonNull = parts.filter((part) => part !== null);
+  return nonNull.length > 1 ? joined(type, nonNull, settings) : (nonNull[0] ?? null);
 }
 
 function joined(type: string, parts: readonly Part[], { newBoundary }: PartSettings): Part {
@@ -106,7 +106,7 @@ function entity(fields: readonly (readonly [string, string])[], octets: Uint8Arr
 }
 
 /** An image that the HTML refers to is inline, not an attachment. */
-const isShownIn = ({ contentId }: OutlookFile, page: string): boolean =>
+const isReferencedIn = ({ contentId }: OutlookFile, page: string): boolean =>
   contentId !== '' && page.toLowerCase().includes(`cid:${contentId.toLowerCase()}`);
 
 function filePart(
@@ -139,7 +139,7 @@ function mediaTypeOf(given: string, name: string, settings: PartSettings): strin
 }
 
 /** [MS-OXOSMIME] §2.1.3: a single file, which is either the entity as it was signed or the bare CMS message. */
-function sealedPart(files: readonly OutlookFile[]): Part | null {
+function smimePart(files: readonly OutlookFile[]): Part | null {
   const [file, ...others] = files;
   if (file?.kind !== 'file' || others.length > 0) return null;
   const { octets } = file;

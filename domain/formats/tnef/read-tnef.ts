@@ -61,7 +61,7 @@ const DEPTH_MAX = 10;
 /** Enough for a message to a whole company, at a few hundred octets per recipient. */
 const RECIPIENTS_MAX = 10_000;
 
-interface FileDraft {
+interface RawAttachment {
   title: string;
   content: Buffer | null;
   properties: MapiProperties | null;
@@ -84,7 +84,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
   if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
   if (depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
   const from = new ByteCursor(octets.subarray(6));
-  const files: FileDraft[] = [];
+  const files: RawAttachment[] = [];
   const texts = new Map<number, Buffer>();
   let codePage = WESTERN;
   let properties = new MapiProperties(codePage);
@@ -112,7 +112,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
     messageClass: properties.text(PROPERTY.messageClass) || textOf(ATTRIBUTE.messageClass),
     subject: properties.text(PROPERTY.subject) || textOf(ATTRIBUTE.subject),
     ...body,
-    files: files.flatMap((draft) => fileOf(draft, { budget, depth, notRead })),
+    files: files.flatMap((raw) => fileOf(raw, { budget, depth, notRead })),
     people,
     properties,
     notRead,
@@ -124,7 +124,7 @@ const isPadding = (rest: Buffer): boolean =>
   rest.length < 9 && rest.every((octet) => octet === 0 || octet === 0x0d || octet === 0x0a);
 
 function takeFilePart(
-  file: FileDraft | undefined,
+  file: RawAttachment | undefined,
   attribute: number,
   data: Buffer,
   codePage: number,
@@ -146,7 +146,7 @@ interface ReadContext {
 }
 
 function fileOf(
-  { title, content, properties }: FileDraft,
+  { title, content, properties }: RawAttachment,
   { budget, depth, notRead }: ReadContext,
 ): OutlookFile[] {
   const name =
@@ -156,8 +156,8 @@ function fileOf(
   if (object?.kind === MESSAGE_OBJECT) {
     const message = readTnef(object.octets, budget, depth + 1);
     notRead.push(...message.notRead);
-    const shown = name || properties?.text(PROPERTY.displayName) || '';
-    return [{ kind: 'message', name: shown, contentId, message }];
+    const displayName = name || properties?.text(PROPERTY.displayName) || '';
+    return [{ kind: 'message', name: displayName, contentId, message }];
   }
   const octets = content ?? properties?.octets(PROPERTY.attachContent) ?? null;
   const isObject = object !== null || properties?.number(PROPERTY.attachMethod) === OLE;
@@ -169,7 +169,7 @@ function fileOf(
   return [{ kind: 'file', name, contentId, mediaType, octets }];
 }
 
-interface BodyDraft {
+interface RawBody {
   readonly properties: MapiProperties;
   readonly text: string;
   readonly codePage: number;
@@ -177,9 +177,9 @@ interface BodyDraft {
   readonly budget: TnefBudget;
 }
 
-function bodyOf(draft: BodyDraft): Pick<OutlookMessage, 'text' | 'html'> {
-  const { properties, codePage, notRead, budget } = draft;
-  const text = properties.text(PROPERTY.body) || draft.text;
+function bodyOf(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
+  const { properties, codePage, notRead, budget } = raw;
+  const text = properties.text(PROPERTY.body) || raw.text;
   const html = htmlOf(properties, codePage);
   if (html !== null) return { text, html };
   const compressed = properties.octets(PROPERTY.compressedRtf);

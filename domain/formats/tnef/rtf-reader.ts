@@ -56,7 +56,18 @@ const CHARACTERS: Readonly<Record<string, string>> = {
   ...{ '~': '\u00a0', _: '\u2011', '-': '\u00ad', emspace: '\u2003', enspace: '\u2002', zwj: '\u200d' },
   ...{ zwnj: '\u200c', rtlmark: '\u200f', ltrmark: '\u200e', qmspace: '\u2005' },
 };
-const MARKS = new Set(['par', 'line', 'tab', 'cell', 'row', 'intbl', 'pard', 'trowd', 'sect', 'page']);
+const STRUCTURE_WORDS = new Set([
+  'par',
+  'line',
+  'tab',
+  'cell',
+  'row',
+  'intbl',
+  'pard',
+  'trowd',
+  'sect',
+  'page',
+]);
 const SKIPPED = new Set([
   ...['stylesheet', 'info', 'pict', 'object', 'header', 'footer', 'headerl', 'headerr', 'headerf', 'footerl'],
   ...['footerr', 'footerf', 'footnote', 'filetbl', 'mhtmltag', 'private', 'xe', 'tc', 'comment'],
@@ -191,10 +202,10 @@ export class RtfReader {
     else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
     else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
     else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
-    else if (MARKS.has(word) && this.#isVisible()) this.#mark(word);
+    else if (STRUCTURE_WORDS.has(word) && this.#isVisible()) this.#takeStructureWord(word);
   }
 
-  #mark(word: string): void {
+  #takeStructureWord(word: string): void {
     if (this.#state.destination !== 'html') this.#writer.mark(word);
     else if (word === 'par' || word === 'line') this.#write('\r\n');
     else if (word === 'tab') this.#write('\t');
@@ -224,8 +235,8 @@ export class RtfReader {
     const octets = this.#octets.length === 1 ? this.#octets[0]! : Buffer.concat(this.#octets);
     this.#octets = [];
     // [MS-OXRTFEX] §2.1.3.1.4: tags use the document's code page, and text uses that of its font.
-    const own = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
-    this.#write(decodeCodePage(own ?? this.#codePage, octets));
+    const fontCodePage = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
+    this.#write(decodeCodePage(fontCodePage ?? this.#codePage, octets));
   }
 
   #isVisible(): boolean {

@@ -25,17 +25,23 @@ export function textBefore(parent: MimeEntity, file: MimeEntity): MimeEntity | n
 }
 
 /** Exchange adds link targets and image names to its plain text. */
-const bare = (text: string): string =>
+const lettersAndDigits = (text: string): string =>
   text.replace(/<(?:https?:|mailto:|file:)[^>]*>|\[cid:[^\]]*\]/gi, '').replace(/[^\p{L}\p{N}]+/gu, '');
 
 export function hasSameText(octets: Octets, text: MimeEntity, message: OutlookMessage): boolean {
-  const texts = textsOf(octets, text).map(bare);
-  const own = [bare(message.text), ...(message.html === null ? [] : [bare(withoutTags(message.html.text))])];
-  return own.every((item) => item === '') || own.some((item) => item !== '' && texts.includes(item));
+  const texts = textsOf(octets, text).map(lettersAndDigits);
+  const tnefTexts = [
+    lettersAndDigits(message.text),
+    ...(message.html === null ? [] : [lettersAndDigits(withoutTags(message.html.text))]),
+  ];
+  return (
+    tnefTexts.every((item) => item === '') || tnefTexts.some((item) => item !== '' && texts.includes(item))
+  );
 }
 
 export const isBlankText = (octets: Octets, text: MimeEntity): boolean =>
-  text.contentType.value === 'text/plain' && textsOf(octets, text).every((item) => bare(item) === '');
+  text.contentType.value === 'text/plain' &&
+  textsOf(octets, text).every((item) => lettersAndDigits(item) === '');
 
 function textsOf(octets: Octets, entity: MimeEntity): string[] {
   if (entity.children.length > 0) return entity.children.flatMap((child) => textsOf(octets, child));

@@ -50,10 +50,10 @@ export interface UnpackedMail {
 }
 
 /** The Content-Description of a `winmail.dat` that is kept alongside its unpacked parts. */
-const KEPT = 'Original Outlook message (unpacked)';
+const RETAINED_DESCRIPTION = 'Original Outlook message (unpacked)';
 
 export const isKeptWinmail = (entity: MimeEntity): boolean =>
-  isWinmail(entity) && firstValue(entity.header, 'content-description') === KEPT;
+  isWinmail(entity) && firstValue(entity.header, 'content-description') === RETAINED_DESCRIPTION;
 
 /** Unpacking such a message again would duplicate its text and files. */
 export function isAlreadyUnpacked(root: MimeEntity): boolean {
@@ -81,7 +81,7 @@ export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSet
   if (tnefParts.length === 0) return null;
   const changes: Change[] = [];
   const notes: string[] = [];
-  const kept: OutlookMessage[] = [];
+  const retainedMessages: OutlookMessage[] = [];
   const budget = newTnefBudget();
   let hasUnread = false;
   for (const [i, tnefPart] of tnefParts.entries()) {
@@ -89,17 +89,17 @@ export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSet
     notes.push(result.note);
     changes.push(...result.changes);
     hasUnread ||= result.changes.length === 0;
-    if (result.kept) kept.push(result.kept);
+    if (result.kept) retainedMessages.push(result.kept);
   }
   const outlookOnly = {
-    votingOptions: kept.flatMap((message) => votingOptions(message) ?? []),
-    votes: kept.map(voteOf).filter((vote) => vote !== ''),
+    votingOptions: retainedMessages.flatMap((message) => votingOptions(message) ?? []),
+    votes: retainedMessages.map(voteOf).filter((vote) => vote !== ''),
   };
   return {
     octets: changes.length === 0 ? null : rewritten(octets, changes),
     notes: [...new Set(notes)],
     hasUnread,
-    ...(kept.length > 0 && { outlookOnly }),
+    ...(retainedMessages.length > 0 && { outlookOnly }),
   };
 }
 
@@ -145,14 +145,14 @@ interface TnefPart {
 
 function findTnefParts(root: MimeEntity, insideSignatures: boolean): TnefPart[] {
   const tnefParts: TnefPart[] = [];
-  const collect = (entity: MimeEntity, around: Omit<TnefPart, 'file'>): void => {
+  const collect = (entity: MimeEntity, context: Omit<TnefPart, 'file'>): void => {
     const type = entity.contentType.value;
     if (type === 'multipart/encrypted') return;
-    if (isWinmail(entity)) tnefParts.push({ file: entity, ...around });
-    const isSigned = around.isSigned || (type === 'multipart/signed' && !insideSignatures);
+    if (isWinmail(entity)) tnefParts.push({ file: entity, ...context });
+    const isSigned = context.isSigned || (type === 'multipart/signed' && !insideSignatures);
     const isMessage = type.startsWith('message/');
     for (const child of entity.children)
-      collect(child, { isSigned, parent: isMessage ? null : entity, mail: isMessage ? child : around.mail });
+      collect(child, { isSigned, parent: isMessage ? null : entity, mail: isMessage ? child : context.mail });
   };
   collect(root, { isSigned: false, parent: null, mail: root });
   return tnefParts;
@@ -211,11 +211,11 @@ function planReplacement(
   const isSame = text !== null && hasSameText(octets, text, message);
   const isPlain = text?.contentType.value === 'text/plain';
   const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, participants)]);
-  const isKept = notRead.size > 0;
-  const note = isKept
+  const staysAttached = notRead.size > 0;
+  const note = staysAttached
     ? `winmail.dat was unpacked, but remains attached because it contains ${[...notRead].join(', ')}`
     : 'winmail.dat was unpacked';
-  const result = { note, ...(isKept && { kept: message }) };
+  const result = { note, ...(staysAttached && { kept: message }) };
   const changes: Change[] = [];
   const body: Part[] = [];
   if (isSame && isPlain && (parts.rich ?? parts.calendar) !== null) {
@@ -230,7 +230,7 @@ function planReplacement(
     if (own !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: own });
     else if (own !== null) body.push(own);
   }
-  const all = [...body, ...parts.files, ...(isKept ? [keptFile(octets, file)] : [])];
+  const all = [...body, ...parts.files, ...(staysAttached ? [retainedWinmailPart(octets, file)] : [])];
   if (parent === null) {
     const content = mixed(all, settings);
     if (content === null) return leftUnchanged('it is empty');
@@ -240,12 +240,12 @@ function planReplacement(
 }
 
 /** Only its content fields, because the file may be the whole message. */
-function keptFile(octets: Octets, file: MimeEntity): Part {
+function retainedWinmailPart(octets: Octets, file: MimeEntity): Part {
   const fields = file.header.fields.filter(({ key }) => /^content-(?!disposition$|description$)/.test(key));
   const header = Buffer.concat([
     ...fields.map(({ start, end }) => octets.slice(start, end)),
     structuredField('Content-Disposition', 'attachment; filename="winmail.dat"'),
-    structuredField('Content-Description', KEPT),
+    structuredField('Content-Description', RETAINED_DESCRIPTION),
     asciiBytes('\r\n'),
   ]);
   return function* () {

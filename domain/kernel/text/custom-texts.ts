@@ -12,11 +12,11 @@ export const prose = z
 
 /** Placeholders that are missing from `values` are left unchanged. */
 export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>
-  text.replace(/\{([a-z]+)\}/g, (placeholder, word: string) =>
-    Object.hasOwn(values, word) ? (values[word] as string) : placeholder,
+  text.replace(/\{([a-z]+)\}/g, (placeholder, name: string) =>
+    Object.hasOwn(values, name) ? (values[name] as string) : placeholder,
   );
 
 /** The distinct placeholder names in the text. */
 export const placeholdersIn = (text: string): string[] => [
-  ...new Set(Array.from(text.matchAll(/\{([A-Za-z]+)\}/g), ([, word]) => word as string)),
+  ...new Set(Array.from(text.matchAll(/\{([A-Za-z]+)\}/g), ([, name]) => name as string)),
 ];

@@ -31,7 +31,7 @@ const LINE_END = /\r\n?|\n/g;
 const NO_UTF16 = /[\0\u0a0d]/;
 
 export function decodeText(bytes: Uint8Array): DecodedText {
-  if (OFFICE_SIGNATURES.some((mark) => mark.every((octet, at) => bytes[at] === octet)))
+  if (OFFICE_SIGNATURES.some((signature) => signature.every((octet, at) => bytes[at] === octet)))
     return { kind: 'refused', line: 1, reason: OFFICE_FILE };
   const encoding = encodingOf(bytes);
   const text = new TextDecoder(encoding).decode(bytes).replace(/^\ufeff+/, '');

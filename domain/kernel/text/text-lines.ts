@@ -15,9 +15,9 @@ export function textLines(text: string, isFlowed: boolean, deletesSpace: boolean
 /** RFC 3676 §4.5 */
 function linesOf(text: string): TextLine[] {
   return text.split(/\r\n|\n|\r/).map((raw) => {
-    const mark = /^>(?: ?>)*/.exec(raw)?.[0] ?? '';
-    const depth = mark.replaceAll(' ', '').length;
-    const rest = raw.slice(mark.length);
+    const quotePrefix = /^>(?: ?>)*/.exec(raw)?.[0] ?? '';
+    const depth = quotePrefix.replaceAll(' ', '').length;
+    const rest = raw.slice(quotePrefix.length);
     return { depth: Math.min(depth, QUOTE_DEPTH_MAX), text: depth > 0 ? rest.replace(/^ /, '') : rest };
   });
 }

@@ -19,7 +19,7 @@ import {
   type ExchangeObject,
   type ExchangeSetup,
   rulesOf,
-  testWord,
+  testKeyword,
 } from './exchange-setup.ts';
 import { powerShellValue } from './powershell-value.ts';
 
@@ -46,8 +46,8 @@ const HEAD = [
 export function exchangeScript(setup: ExchangeSetup): string {
   const { toGateway, fromGateway, nobodyElse } = connectorsOf(setup);
   const { first, last } = rulesOf(setup);
-  const waiting = [...first, ...last, nobodyElse].filter(({ waits, wanted }) => waits && wanted);
-  const unwanted = [...first, ...last, nobodyElse].filter(({ wanted }) => !wanted);
+  const initiallyDisabled = [...first, ...last, nobodyElse].filter(({ waits, wanted }) => waits && wanted);
+  const deselected = [...first, ...last, nobodyElse].filter(({ wanted }) => !wanted);
   const sections: readonly (readonly [string, readonly string[]])[] = [
     ['Check the tenant', [...checkTenant(setup), ...acceptedDomain(setup.certificateName)]],
     ['Connector to the gateway', setObject(toGateway)],
@@ -58,23 +58,23 @@ export function exchangeScript(setup: ExchangeSetup): string {
       setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway),
     ],
     ['Reject mail that bypasses the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
-    ['Remove options that are no longer selected', unwanted.flatMap(removeObject)],
+    ['Remove options that are no longer selected', deselected.flatMap(removeObject)],
     [
       'Rules that run before all others',
-      first.filter(isWanted).flatMap((rule, position) => setObject(rule, position)),
+      first.filter(isSelected).flatMap((rule, position) => setObject(rule, position)),
     ],
     [
       'Rules that run after all others',
-      [...lastPriority, ...last.filter(isWanted).flatMap((rule) => setObject(rule, 'end'))],
+      [...lastPriority, ...last.filter(isSelected).flatMap((rule) => setObject(rule, 'end'))],
     ],
     ['Warn about existing rules that stop rule processing', rulesThatStop(setup)],
-    ['Enable or disable routing through the gateway', switchCommands(waiting)],
+    ['Enable or disable routing through the gateway', switchCommands(initiallyDisabled)],
   ];
   const body = sections.flatMap(([title, lines]) => (lines.length > 0 ? ['', `# ${title}`, ...lines] : []));
   return [...HEAD, ...body, '', ...closingMessages(setup), ''].join('\r\n');
 }
 
-const isWanted = ({ wanted }: ExchangeObject): boolean => wanted;
+const isSelected = ({ wanted }: ExchangeObject): boolean => wanted;
 
 const acceptedDomain = (name: string): string[] => [
   `$certificate = ${powerShellValue(name)}`,
@@ -102,18 +102,18 @@ const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
   ]),
 ];
 
-function switchCommands(waiting: readonly ExchangeObject[]): string[] {
+function switchCommands(initiallyDisabled: readonly ExchangeObject[]): string[] {
   return [
     ...block('if ($SwitchOn -and $SwitchOff)', ["throw '-SwitchOn and -SwitchOff cannot be used together.'"]),
     ...block('if ($SwitchOn)', [
       ...block('if ($enabled.Count -eq 0)', [
         "throw 'Routing was not enabled: the connector from the gateway is disabled, so mail would be lost.'",
       ]),
-      ...waiting.flatMap((item) => switchObject(item, true)),
+      ...initiallyDisabled.flatMap((item) => switchObject(item, true)),
     ]),
     ...block(
       'if ($SwitchOff)',
-      waiting.toReversed().flatMap((item) => switchObject(item, false)),
+      initiallyDisabled.toReversed().flatMap((item) => switchObject(item, false)),
     ),
   ];
 }
@@ -127,6 +127,6 @@ const closingMessages = (setup: ExchangeSetup): string[] =>
       "Write-Output 'Routing through the gateway is disabled. Rule changes can take up to 30 minutes to take effect.'",
     ]),
     ...block('else', [
-      `Write-Output 'Done. Within 30 minutes, mail with ${testWord(setup)} in the subject will be routed through the gateway.'`,
+      `Write-Output 'Done. Within 30 minutes, mail with ${testKeyword(setup)} in the subject will be routed through the gateway.'`,
     ]),
   ]);

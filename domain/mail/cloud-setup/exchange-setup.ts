@@ -49,7 +49,7 @@ export interface ExchangeObject {
 }
 
 /** The subject keyword that routes a test message through the gateway before the setup is switched on. */
-export const testWord = ({ name }: Pick<ExchangeSetup, 'name'>): string =>
+export const testKeyword = ({ name }: Pick<ExchangeSetup, 'name'>): string =>
   `sealgatetest${name.replaceAll(/[^a-z0-9]/g, '')}`;
 
 const objectName = (setup: Pick<ExchangeSetup, 'name'>, what: string): string =>
@@ -146,7 +146,7 @@ export function rulesOf(setup: ExchangeSetup): Rules {
     HeaderContainsMessageHeader: CLOUD_HEADERS[direction],
     HeaderContainsWords: [words[direction]],
   });
-  const tested: Settings = { SubjectContainsWords: [testWord(setup)] };
+  const tested: Settings = { SubjectContainsWords: [testKeyword(setup)] };
   const waits = { waits: true };
   const throughCloud = { wanted: mx === 'cloud' };
   return {

@@ -8,7 +8,7 @@
  * (SMTP relay).
  */
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
-import { type ExchangeSetup, testWord } from './exchange-setup.ts';
+import { type ExchangeSetup, testKeyword } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHost' | 'mx'> {
   readonly words: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
@@ -53,7 +53,7 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       choose('Advanced content match', 'Full headers, Not contains text'),
       enter('Content', words[id]),
       choose('Advanced content match', 'Subject, Contains text'),
-      enter('Content', testWord(setup)),
+      enter('Content', testKeyword(setup)),
       choose('If the above expressions match', 'Modify message'),
       enter('Add custom headers: header', header),
       enter('Add custom headers: value', words.proof),

@@ -17,10 +17,10 @@ export type CloudKind = (typeof CLOUD_KINDS)[number];
  * The gateway adds `outgoing` or `incoming` to mail that it returns, so that the rule for that direction does not route
  * it to the gateway again.
  */
-export const WORD_USES = ['proof', 'outgoing', 'incoming'] as const;
-export type WordUse = (typeof WORD_USES)[number];
+export const TOKEN_USES = ['proof', 'outgoing', 'incoming'] as const;
+export type WordUse = (typeof TOKEN_USES)[number];
 
-export interface CloudWord {
+export interface CloudToken {
   /** The SHA-256 of the token, in base64url. */
   readonly digest: string;
   /** Encrypted; only the `keys` process can decrypt it. */
@@ -28,9 +28,9 @@ export interface CloudWord {
 }
 
 /** Both tokens are valid until an administrator drops the old one, so that the cloud rules can be updated without an outage. */
-export interface CloudWords {
-  readonly now: CloudWord;
-  readonly before: CloudWord | null;
+export interface CloudTokenVersions {
+  readonly now: CloudToken;
+  readonly before: CloudToken | null;
 }
 
 /** The gateway's client certificate for this tenant. Each tenant has its own, because the cloud attributes mail by certificate. */
@@ -56,10 +56,10 @@ export type CloudServerCommand = Timed<
       type: 'AddCloudServer';
       name: string;
       settings: CloudSettings;
-      words: Readonly<Record<WordUse, CloudWord>>;
+      words: Readonly<Record<WordUse, CloudToken>>;
     }
   | { type: 'ChangeCloudServer'; settings: CloudSettings }
-  | { type: 'ChangeCloudWord'; use: WordUse; word: CloudWord }
+  | { type: 'ChangeCloudWord'; use: WordUse; word: CloudToken }
   | { type: 'DropOldCloudWord'; use: WordUse }
   | { type: 'SetCloudCertificate'; certificate: CloudCertificate }
   | { type: 'PassCloudTest'; test: CloudTest }
@@ -69,7 +69,7 @@ export type CloudServerCommand = Timed<
 
 export type CloudServerEvent = Timed<
   | { type: 'CloudServerSet'; settings: CloudSettings }
-  | { type: 'CloudWordSet'; use: WordUse; word: CloudWord }
+  | { type: 'CloudWordSet'; use: WordUse; word: CloudToken }
   | { type: 'OldCloudWordDropped'; use: WordUse }
   | { type: 'CloudCertificateSet'; certificate: CloudCertificate }
   | { type: 'CloudTestPassed'; test: CloudTest }
@@ -90,7 +90,7 @@ export type CloudServerRefusal =
 export interface KnownCloudServer {
   readonly status: 'here';
   readonly settings: CloudSettings;
-  readonly words: Readonly<Partial<Record<WordUse, CloudWords>>>;
+  readonly words: Readonly<Partial<Record<WordUse, CloudTokenVersions>>>;
   readonly certificate: CloudCertificate | null;
   /** When each test last passed. Changing a setting that the test depends on clears the entry. */
   readonly passed: Readonly<Partial<Record<CloudTest, Instant>>>;
@@ -125,8 +125,8 @@ export const cloudServerDecider: Decider<
       if (state.status === 'here') return refuse('already-there');
       const settings = cloudSettingsSchema.safeParse(command.settings);
       if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
-      const words = WORD_USES.map((use): CloudServerEvent => {
-        return { type: 'CloudWordSet', use, word: wordOf(command.words[use]), at };
+      const words = TOKEN_USES.map((use): CloudServerEvent => {
+        return { type: 'CloudWordSet', use, word: tokenOf(command.words[use]), at };
       });
       return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...words);
     }
@@ -145,7 +145,7 @@ export const cloudServerDecider: Decider<
         const { use } = command;
         // A third token would invalidate one that the cloud rules may still use.
         if (state.words[use]?.before) return refuse('old-word-counts');
-        return accept({ type: 'CloudWordSet', use, word: wordOf(command.word), at });
+        return accept({ type: 'CloudWordSet', use, word: tokenOf(command.word), at });
       }
       case 'DropOldCloudWord':
         return state.words[command.use]?.before
@@ -223,7 +223,7 @@ export function returnBlocker({
   return isTested ? null : 'not-tested';
 }
 
-const wordOf = ({ digest, sealed }: CloudWord): CloudWord => ({ digest, sealed });
+const tokenOf = ({ digest, sealed }: CloudToken): CloudToken => ({ digest, sealed });
 
 const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
   status: 'here',

@@ -28,14 +28,14 @@ export async function makeLoopMark(
   return `v1.${at}.${await macOf(destination, header, at, mac)}`;
 }
 
-export async function isMark(
-  mark: string | undefined,
+export async function isValidLoopMark(
+  loopMark: string | undefined,
   destination: CloudDestination,
   header: Header,
   nowMs: number,
   mac: Mac,
 ): Promise<boolean> {
-  const [, at = '', given] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(mark ?? '') ?? [];
+  const [, at = '', given] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(loopMark ?? '') ?? [];
   if (given === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
   return given === (await macOf(destination, header, at, mac));
 }

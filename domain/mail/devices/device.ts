@@ -109,12 +109,12 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     if (command.type === 'AddDevice') {
       if (device.status === 'here') return refuse('already-exists');
       if (!NAME.test(command.name)) return refuse('malformed-name');
-      return set(command.settings, null, at);
+      return decideSettings(command.settings, null, at);
     }
     if (device.status !== 'here') return refuse('unknown');
     switch (command.type) {
       case 'ChangeDevice':
-        return set(command.settings, device.settings, at);
+        return decideSettings(command.settings, device.settings, at);
       case 'SetDevicePassword': {
         const { verifier, oldUntilMs } = command;
         if (!VERIFIER.test(verifier)) return refuse('malformed');
@@ -175,12 +175,12 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
   },
 };
 
-function set(
-  wanted: DeviceSettings,
+function decideSettings(
+  requested: DeviceSettings,
   current: DeviceSettings | null,
   at: Instant,
 ): Decision<DeviceEvent, DeviceRefusal> {
-  const read = deviceSettingsSchema.safeParse(wanted);
+  const read = deviceSettingsSchema.safeParse(requested);
   // Authentication by address requires at least one address.
   if (!read.success || (read.data.byAddress && read.data.peers.length === 0)) return refuse('malformed');
   if (JSON.stringify(read.data) === JSON.stringify(current)) return accept();

@@ -36,10 +36,10 @@ export function checkRecord(
   if (found.length > 1) return 'several'; // RFC 6376 §3.6.2.2: the result is undefined.
   const tags = tagsOf(text);
   if (tags.get('p') === '') return 'revoked';
-  const wanted = tagsOf(dkimRecord(key));
+  const expected = tagsOf(dkimRecord(key));
   const isSame =
-    tags.get('p') === wanted.get('p') &&
-    (tags.get('k') ?? 'rsa') === wanted.get('k') &&
+    tags.get('p') === expected.get('p') &&
+    (tags.get('k') ?? 'rsa') === expected.get('k') &&
     (tags.get('v') ?? 'DKIM1') === 'DKIM1' &&
     (tags.get('h') ?? 'sha256').split(':').includes('sha256') &&
     /(?:^|:)(?:\*|email)(?:$|:)/.test(tags.get('s') ?? '*');

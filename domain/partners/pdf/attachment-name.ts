@@ -32,19 +32,19 @@ export function safeName(given: string, fallback: string): string {
 
 /** Renames a second `a.pdf` to `a (2).pdf`. Ignores case, as some file systems do. */
 export function distinctNames(names: readonly string[]): string[] {
-  const taken = new Set<string>();
+  const usedNames = new Set<string>();
   const counts = new Map<string, number>();
   return names.map((name) => {
     const key = keyOf(name);
     let count = counts.get(key) ?? 1;
     let chosen = name;
-    while (taken.has(keyOf(chosen))) {
+    while (usedNames.has(keyOf(chosen))) {
       count += 1;
       const { stem, ending } = partsOf(name);
       chosen = `${stem} (${count})${ending}`;
     }
     counts.set(key, count);
-    taken.add(keyOf(chosen));
+    usedNames.add(keyOf(chosen));
     return chosen;
   });
 }
@@ -59,13 +59,13 @@ function partsOf(name: string): { stem: string; ending: string } {
 
 function truncate(name: string): string {
   const { stem, ending } = partsOf(name);
-  let room = NAME_BYTES_MAX - Buffer.byteLength(ending);
-  if (Buffer.byteLength(stem) <= room) return name;
-  let kept = '';
+  let bytesLeft = NAME_BYTES_MAX - Buffer.byteLength(ending);
+  if (Buffer.byteLength(stem) <= bytesLeft) return name;
+  let truncated = '';
   for (const character of stem) {
-    room -= Buffer.byteLength(character);
-    if (room < 0) break;
-    kept += character;
+    bytesLeft -= Buffer.byteLength(character);
+    if (bytesLeft < 0) break;
+    truncated += character;
   }
-  return `${kept.trimEnd()}${ending}`;
+  return `${truncated.trimEnd()}${ending}`;
 }

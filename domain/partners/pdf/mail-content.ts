@@ -22,9 +22,9 @@ export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut
   for (const piece of decodedBody(bytes, entity)) {
     const remaining = TEXT_BYTES_MAX - sizeBytes;
     isCut = piece.length > remaining;
-    const kept = Uint8Array.from(isCut ? piece.subarray(0, remaining) : piece); // The source may reuse the chunk.
-    pieces.push(kept);
-    sizeBytes += kept.length;
+    const chunk = Uint8Array.from(isCut ? piece.subarray(0, remaining) : piece); // The source may reuse the chunk.
+    pieces.push(chunk);
+    sizeBytes += chunk.length;
     if (isCut) break;
   }
   const charset = entity.contentType.parameters.get('charset') ?? '';
@@ -41,14 +41,14 @@ export interface MailHeading {
 }
 
 /** `picture`: an image that a mail client shows between or below the texts. `mail`: a forwarded message. */
-export type ShownPart =
+export type DisplayedPart =
   | { readonly kind: 'text' | 'picture' | 'invitation'; readonly entity: MimeEntity }
   | { readonly kind: 'mail'; readonly content: MailContent };
 
 export interface MailContent {
   readonly heading: MailHeading;
   /** The visible parts, in display order. */
-  readonly shown: readonly ShownPart[];
+  readonly shown: readonly DisplayedPart[];
   /** The text parts among `shown`. */
   readonly texts: readonly MimeEntity[];
   /** By Content-ID without its brackets. */
@@ -75,7 +75,7 @@ const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 export function mailContent(root: MimeEntity, depth = 0): MailContent {
   const attachments: MailAttachment[] = attachmentsOf(root);
   const attached = new Set(attachments.map(({ entity }) => entity));
-  const shown: ShownPart[] = [];
+  const shown: DisplayedPart[] = [];
   const pictures = new Map<string, MimeEntity>();
   const attach = (entity: MimeEntity, name: string) =>
     attachments.push({ name: fileNameOf(entity) || name, type: entity.contentType.value, entity });

@@ -169,11 +169,11 @@ interface Receipt {
 /** Reports to the sender what happened to a message. */
 export function receiptNotice(
   language: Language,
-  { news: notifications, subject, recipient, writtenAtMs, atMs }: Receipt,
+  { news: kind, subject, recipient, writtenAtMs, atMs }: Receipt,
 ): WebmailNotice & { readonly fromName: string } {
   const t = noticeTexts(language);
-  const title = t(`receipt.subjects.${notifications}`);
-  const text = t(`receipt.texts.${notifications}`, {
+  const title = t(`receipt.subjects.${kind}`);
+  const text = t(`receipt.texts.${kind}`, {
     quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
     recipient,
     sentOn: formatDay(writtenAtMs, language),

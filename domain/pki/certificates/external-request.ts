@@ -110,7 +110,7 @@ export const externalRequestDecider: Decider<
     if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
     if (event.type === 'ExternallyRequested') {
       const { keyId, request, issuer, at } = event;
-      const renews = certificateOf(seenBy(state, issuer));
+      const renews = certificateOf(requestForIssuer(state, issuer));
       return { status: 'waiting', keyId, request, issuer, renews, since: at, askAt: at, why: '', resume: '' };
     }
     if (state.status !== 'waiting') return state;
@@ -128,7 +128,7 @@ export const externalRequestDecider: Decider<
 };
 
 /** The request as this issuer knows it: empty if it went to a different issuer. */
-export function seenBy(state: ExternalRequest, issuer: string): ExternalRequest {
+export function requestForIssuer(state: ExternalRequest, issuer: string): ExternalRequest {
   return state.status === 'none' || state.issuer === issuer ? state : externalRequestDecider.zero;
 }
 

@@ -49,7 +49,7 @@ export type ReissueEvent = Timed<
 
 export type ReissueRefusal = 'nobody-to-do' | 'one-is-under-way' | 'none-is-under-way';
 
-interface Begun {
+interface ReissueStart {
   readonly plan: ReissuePlan;
   readonly people: number;
   readonly begunAt: Instant;
@@ -57,9 +57,9 @@ interface Begun {
 
 export type Reissue =
   | { readonly status: 'none' }
-  | (Begun & { readonly status: 'running'; readonly firstIsDone: boolean })
-  | (Begun & { readonly status: 'paused'; readonly after: 'operator' | 'first-stage' })
-  | (Begun & {
+  | (ReissueStart & { readonly status: 'running'; readonly firstIsDone: boolean })
+  | (ReissueStart & { readonly status: 'paused'; readonly after: 'operator' | 'first-stage' })
+  | (ReissueStart & {
       readonly status: 'ended';
       readonly endedAt: Instant;
       readonly done: number;

@@ -18,7 +18,7 @@ export type KeyOwner =
   | { readonly kind: 'authority'; readonly id: string };
 
 /** The PKCS#11 URI (RFC 7512) of an HSM key on each gateway that can reach it. Empty while no gateway has access to its token. */
-export type Residence = Readonly<Record<string, string>>;
+export type HsmKeyUris = Readonly<Record<string, string>>;
 
 export interface KeyFacts {
   readonly keyId: string;
@@ -32,7 +32,7 @@ export interface KeyFacts {
   /** Absent if the key was generated in an HSM and exists only there. */
   readonly secret?: RecordedSecret;
   /** If set, only these HSMs perform the key's operations. Any secret recorded earlier has been erased. */
-  readonly resident?: Residence;
+  readonly resident?: HsmKeyUris;
 }
 
 /** The subject whose data key seals the secret. That data key is erased with the owner. */

@@ -43,17 +43,17 @@ export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen
 
 /** A key that both signs and decrypts counts as a decryption key. */
 export function isMadeInHsm(
-  residence: KeyResidence,
+  policy: KeyResidence,
   { usage, owner }: Pick<KeyFacts, 'usage' | 'owner'>,
 ): boolean {
   switch (usage) {
     case 'authority':
-      return residence.authorities;
+      return policy.authorities;
     case 'sign':
-      return owner.kind === 'person' ? residence.signing : residence.dkim;
+      return owner.kind === 'person' ? policy.signing : policy.dkim;
     case 'encrypt':
     case 'both':
-      return residence.decryption;
+      return policy.decryption;
   }
 }
 

@@ -9,57 +9,62 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
-export const reachStream = (target: string): string => `reach/${addressKey(target)}`;
+export const keyAssignmentStream = (target: string): string => `reach/${addressKey(target)}`;
 
 /** The subaddress separator. `none`: the domain has no subaddressing, so every address is a distinct user. */
-export const TAG_MARKS = ['+', '-', 'none'] as const;
-export type TagMark = (typeof TAG_MARKS)[number];
+export const SUBADDRESS_SEPARATORS = ['+', '-', 'none'] as const;
+export type TagMark = (typeof SUBADDRESS_SEPARATORS)[number];
 
-export type ReachCommand = Timed<
+export type KeyAssignmentCommand = Timed<
   /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
   | { type: 'AssignKey'; target: string; key: string }
   | { type: 'UnassignKey'; target: string; key: string }
   | { type: 'ChooseTagMark'; target: string; mark: TagMark }
 >;
 
-export type ReachEvent = Timed<
+export type KeyAssignmentEvent = Timed<
   | { type: 'KeyAssigned'; target: string; key: string }
   | { type: 'KeyUnassigned'; target: string; key: string }
   | { type: 'TagMarkChosen'; target: string; mark: TagMark }
 >;
 
-export interface Reach {
+export interface KeyAssignments {
   readonly target: string;
   readonly keys: readonly { readonly key: string; readonly since: Instant }[];
   readonly mark: TagMark;
 }
 
-export const reachDecider: Decider<ReachCommand, ReachEvent, Reach, 'unknown'> = {
+export const keyAssignmentDecider: Decider<
+  KeyAssignmentCommand,
+  KeyAssignmentEvent,
+  KeyAssignments,
+  'unknown'
+> = {
   zero: { target: '', keys: [], mark: '+' },
   schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1 },
 
-  decide(command, reach) {
+  decide(command, assignments) {
     const { target, at } = command;
     if (command.type === 'ChooseTagMark') {
       const { mark } = command;
-      return mark === reach.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
+      return mark === assignments.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
     }
     const { key } = command;
-    const isAssigned = reach.keys.some((item) => item.key === key);
+    const isAssigned = assignments.keys.some((item) => item.key === key);
     if (command.type === 'AssignKey')
       return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
     return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');
   },
 
-  evolve(reach, event) {
+  evolve(assignments, event) {
     const { target } = event;
     switch (event.type) {
       case 'KeyAssigned':
-        return { ...reach, target, keys: [...reach.keys, { key: event.key, since: event.at }] };
+        return { ...assignments, target, keys: [...assignments.keys, { key: event.key, since: event.at }] };
       case 'KeyUnassigned':
-        return { ...reach, target, keys: reach.keys.filter(({ key }) => key !== event.key) };
+        return { ...assignments, target, keys: assignments.keys.filter(({ key }) => key !== event.key) };
       case 'TagMarkChosen':
-        return { ...reach, target, mark: event.mark };
+        return { ...assignments, target, mark: event.mark };
     }
   },
 };

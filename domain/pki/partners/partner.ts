@@ -40,16 +40,16 @@ export const PROFILE_NAMES = [
   'energy-market',
   'energy-market-cbc',
 ] as const;
-export type ReadyProfile = (typeof PROFILE_NAMES)[number];
+export type BuiltInProfile = (typeof PROFILE_NAMES)[number];
 /** `own-…` is a profile defined by an extension. Its capabilities are stored in the log. */
-export type ProfileName = ReadyProfile | `own-${string}`;
+export type ProfileName = BuiltInProfile | `own-${string}`;
 
 /** Profiles whose algorithms are mandatory, not merely preferred. */
-const EXACT: ReadonlySet<ProfileName> = new Set(['energy-market', 'energy-market-cbc']);
+const MANDATORY_PROFILES: ReadonlySet<ProfileName> = new Set(['energy-market', 'energy-market-cbc']);
 
 /** The profile's name if its algorithms are mandatory, otherwise null. */
 export const exactProfile = ({ profile }: Partner): ProfileName | null =>
-  profile && EXACT.has(profile.name) ? profile.name : null;
+  profile && MANDATORY_PROFILES.has(profile.name) ? profile.name : null;
 
 /** Capabilities in the sender's order of preference, taken only from messages with a valid signature. */
 export interface Announcement {
@@ -102,7 +102,10 @@ const needsSchema2 = ({
   profile,
   address,
 }: PartnerEvent & { readonly type: 'PartnerProfileChosen' }): boolean =>
-  form !== undefined || EXACT.has(profile) || profile.startsWith('own-') || !address.includes('@');
+  form !== undefined ||
+  MANDATORY_PROFILES.has(profile) ||
+  profile.startsWith('own-') ||
+  !address.includes('@');
 
 /** Merges in the domain's settings. Those chosen for the address take precedence. */
 export function withDomain(partner: Partner, domain: Partner): Partner {

@@ -97,10 +97,10 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
       if (state === null) return accept();
       return accept({ type: 'AddressErased', address: state.address, statement: command.statement, at });
     }
-    const { address, goes, remains } = command;
+    const { address, goes: toErase, remains } = command;
     if (state === null && !hasErasableData(command)) return refuse('unknown');
-    if (state !== null && countsOf(goes).length === 0) return accept();
-    return accept({ type: 'ErasureBegun', address, goes, remains, at });
+    if (state !== null && countsOf(toErase).length === 0) return accept();
+    return accept({ type: 'ErasureBegun', address, goes: toErase, remains, at });
   },
 
   evolve(before, event) {
@@ -114,8 +114,8 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
 };
 
 /** A key shared by two addresses is erased with the second, so the first must be erasable even if it has nothing else. */
-export const hasErasableData = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
-  countsOf(goes).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
+export const hasErasableData = ({ goes: toErase, remains }: Omit<Findings, 'address'>): boolean =>
+  countsOf(toErase).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
 
 function mergeErasable(item: Erasable, other: Erasable): Erasable {
   const all = ERASED_KINDS.map(
@@ -124,8 +124,8 @@ function mergeErasable(item: Erasable, other: Erasable): Erasable {
   return Object.fromEntries(all.filter(([, ids]) => ids.length > 0));
 }
 
-export function countsOf(goes: Erasable): { readonly kind: ErasedKind; readonly count: number }[] {
-  return ERASED_KINDS.map((kind) => ({ kind, count: goes[kind]?.length ?? 0 })).filter(
+export function countsOf(toErase: Erasable): { readonly kind: ErasedKind; readonly count: number }[] {
+  return ERASED_KINDS.map((kind) => ({ kind, count: toErase[kind]?.length ?? 0 })).filter(
     ({ count }) => count > 0,
   );
 }

@@ -72,13 +72,13 @@ export const remainsLine = ({ kind, count, names }: Remaining): string =>
   REMAINING_TEXTS[kind](count, names.join(', '));
 
 export function statementOf(
-  goes: readonly { readonly kind: ErasedKind; readonly count: number }[],
+  erased: readonly { readonly kind: ErasedKind; readonly count: number }[],
   remains: readonly Remaining[],
 ): string[] {
   const listed = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
-  const keys = goes.filter(({ kind }) => kind === 'data-key');
-  const others = goes.filter(({ kind }) => kind !== 'data-key');
+  const keys = erased.filter(({ kind }) => kind === 'data-key');
+  const others = erased.filter(({ kind }) => kind !== 'data-key');
   return [
     ...listed('Deleted from the disk of this gateway:', keys.map(erasedLine)),
     ...listed('Deactivated and removed from all lists:', others.map(erasedLine)),

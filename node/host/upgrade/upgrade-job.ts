@@ -2,7 +2,12 @@
  * Drives a rolling upgrade. It runs on every gateway, without a leader: the gateway whose turn it is performs and
  * records its steps, and the others check that it responds. The first failure that any of them sees stops the upgrade.
  */
-import { turnOf, type Upgrade, type UpgradeCommand, type UpgradeStep } from '#domain/cluster/upgrade.ts';
+import {
+  currentGatewayOf,
+  type Upgrade,
+  type UpgradeCommand,
+  type UpgradeStep,
+} from '#domain/cluster/upgrade.ts';
 import { type StepOutcome, type StepPorts, upgradeSteps } from './upgrade-steps.ts';
 
 /** A process that keeps crashing is still up at some polls. */
@@ -27,7 +32,7 @@ export class UpgradeJob {
 
   /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
   async poll(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
-    const turn = turnOf(upgrade);
+    const turn = currentGatewayOf(upgrade);
     if (upgrade?.state !== 'running' || turn === null) return;
     const isOwn = turn.node === ports.node;
     const outcome = await (isOwn ? upgradeSteps(upgrade, ports) : watchPeer(turn.node, ports)).catch(
@@ -55,7 +60,8 @@ export class UpgradeJob {
 
   /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
   #isOverdue(upgrade: Upgrade, { node }: JobPorts, elapsedMs: number): boolean {
-    const isTried = turnOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
+    const isTried =
+      currentGatewayOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
     return (isTried ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
   }
 }

@@ -11,7 +11,7 @@
 import { isIPv6 } from 'node:net';
 import { dateText } from '#domain/formats/mime/date-text.ts';
 import { isKnownName } from '#domain/formats/mime/field-classes.ts';
-import { isMailboxLine } from '#domain/formats/mime/header.ts';
+import { isMboxSeparator } from '#domain/formats/mime/header.ts';
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
@@ -72,7 +72,7 @@ export function readHeader(header: Buffer): HeaderFacts {
     else if (name === 'from') hasFrom = true;
     if (name !== undefined && isKnownName(name)) hasKnownName = true;
     if (at === 0 && name === undefined) {
-      startsWith = isMailboxLine(header.subarray(0, end)) ? 'mailbox-line' : 'text';
+      startsWith = isMboxSeparator(header.subarray(0, end)) ? 'mailbox-line' : 'text';
       fieldsEnded = startsWith === 'text';
     }
     at = end + 2;

@@ -8,7 +8,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type ExternalIssuer, issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
-import { type ExternalRequest, seenBy } from '#domain/pki/certificates/external-request.ts';
+import { type ExternalRequest, requestForIssuer } from '#domain/pki/certificates/external-request.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -85,7 +85,7 @@ function findDuePeople({ people, externalIssuing, certificates }: ReadModels, at
   for (const { address, name, smime } of people.people()) {
     const issuer = issuerOfAddress(issuers, address);
     if (!issuer) continue;
-    const request = seenBy(externalIssuing.requestOf(addressKey(address)), issuer.url);
+    const request = requestForIssuer(externalIssuing.requestOf(addressKey(address)), issuer.url);
     if (request.status === 'waiting') {
       if (request.askAt <= at) waiting.push({ address, name, issuer });
       else if (request.why !== '') unreachable.add(issuer.url);

@@ -17,7 +17,7 @@ import {
   type ExternalRequestCommand,
   externalRequestDecider,
   externalRequestStream,
-  seenBy,
+  requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -80,7 +80,7 @@ export async function requestFromIssuer(
   const address = addressKey(person.address);
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
-  const state = seenBy(foldStream(externalRequestDecider, stored), issuer.url);
+  const state = requestForIssuer(foldStream(externalRequestDecider, stored), issuer.url);
   // RFC 7030 §4.2.3: do not retry before the time that the server gave.
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
@@ -147,7 +147,7 @@ async function begin(
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
   const before = foldStream(externalRequestDecider, stored);
-  const state = seenBy(before, url);
+  const state = requestForIssuer(before, url);
   const drafts = [];
   let sent: { readonly keyId: string; readonly request: string };
   if (state.status === 'refused' && keepsRefusedKey) sent = { keyId: state.keyId, request: state.request };

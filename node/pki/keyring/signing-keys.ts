@@ -1,7 +1,7 @@
 /** The signing keys of a user or a mail domain: existing ones that are valid for long enough, otherwise new ones. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { DomainSigns } from '#domain/policy/plan.ts';
+import type { DomainSigningMode } from '#domain/policy/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
@@ -25,7 +25,7 @@ const NONE: SigningKeys = { smime: null, openpgp: null };
 export interface SigningKeysRequest {
   readonly address: string;
   readonly method: 'smime' | 'openpgp';
-  readonly signAs?: DomainSigns | undefined;
+  readonly signAs?: DomainSigningMode | undefined;
   /** An external sender supplied the address: keys are created only in domains that check their recipients. */
   readonly byStranger?: boolean;
 }

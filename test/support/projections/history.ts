@@ -71,7 +71,7 @@ import {
 import { type AnchorEvent, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
-import { type ReachEvent, reachDecider } from '#domain/pki/partners/key-assignments.ts';
+import { type KeyAssignmentEvent, keyAssignmentDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
 import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
@@ -94,7 +94,7 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly key: string; readonly event: KeyEvent }
   | { readonly openpgp: string; readonly event: PartnerKeyEvent }
   | { readonly partner: string; readonly event: PartnerEvent }
-  | { readonly reach: string; readonly event: ReachEvent }
+  | { readonly reach: string; readonly event: KeyAssignmentEvent }
   | { readonly person: string; readonly event: PersonEvent }
   | { readonly peopleList: string; readonly event: PeopleListEvent }
   | { readonly domain: string; readonly event: MailDomainEvent }
@@ -140,7 +140,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
   if ('openpgp' in happening)
     return { stream: `openpgp/${happening.openpgp}`, ...encodeEvent(partnerKeyDecider, happening.event) };
   if ('reach' in happening)
-    return { stream: `reach/${happening.reach}`, ...encodeEvent(reachDecider, happening.event) };
+    return { stream: `reach/${happening.reach}`, ...encodeEvent(keyAssignmentDecider, happening.event) };
   if ('upgrade' in happening)
     return { stream: UPGRADE_STREAM, ...encodeEvent(upgradeDecider, happening.event) };
   if ('door' in happening)

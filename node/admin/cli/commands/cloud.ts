@@ -1,7 +1,7 @@
 /** `sealgate cloud`: connects Exchange Online and Google Workspace. */
 
 import { writeFileSync } from 'node:fs';
-import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
+import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
@@ -27,7 +27,7 @@ const KINDS = { exchange: 'exchange-online', google: 'google-workspace' } as con
 const TEST_WINDOW_MS = 30 * 60_000; // New rules in a cloud service can take this long to take effect.
 
 const name = arg('NAME');
-const secretArgs = { name, use: arg(oneOf(WORD_USES)) };
+const secretArgs = { name, use: arg(oneOf(TOKEN_USES)) };
 const testArgs = { name, direction: arg(oneOf(['in', 'out'])), address: arg('ADDRESS') };
 const DOMAINS = 'Mail domains hosted there';
 

@@ -1,6 +1,6 @@
 /** Replaces the cluster keys that a removed gateway knows. One gateway generates the new keys, and the others load them. */
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
-import { KEY_STORE_STREAM, keyStoreDecider, secretSeries } from '#domain/cluster/master-key-store.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, secretsVersion } from '#domain/cluster/master-key-store.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -45,7 +45,7 @@ export class KnownKeys {
     const replacement = `after-${removed.length}`;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     const holders = clusterKeyHolders(members, keyStore);
-    await keys.replaceClusterKey({ replacement, series: secretSeries(keyStore, removed.length), holders });
+    await keys.replaceClusterKey({ replacement, series: secretsVersion(keyStore, removed.length), holders });
     const atMs = Date.now();
     const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
     const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
@@ -59,7 +59,7 @@ export class KnownKeys {
     const { gateways, keys, ledger } = this.#ports;
     if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-    await keys.refreshSecrets({ series: secretSeries(keyStore, removed.length) });
+    await keys.refreshSecrets({ series: secretsVersion(keyStore, removed.length) });
     this.#loadedRemovals = removed.length;
   }
 }

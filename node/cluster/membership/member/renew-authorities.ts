@@ -10,7 +10,7 @@
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import {
   type AuthorityRenewal,
-  nextSeries,
+  nextCaKeyVersion,
   pendingMembers,
   type RenewalCommand,
 } from '#domain/cluster/authority-renewal.ts';
@@ -105,7 +105,7 @@ export class AuthorityRenewalJob {
   ): Promise<void> {
     const removals = removed.length;
     const atMs = Date.now();
-    const context = { clusterId, series: nextSeries(authorities, removals), atMs };
+    const context = { clusterId, series: nextCaKeyVersion(authorities, removals), atMs };
     const make = (name: 'gateway' | 'peer' | 'client') => makeAuthority(this.#ports.keys, name, context);
     const gateway = await make('gateway');
     // The CAs of an external etcd belong to its operator.

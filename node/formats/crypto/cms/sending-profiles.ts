@@ -1,5 +1,5 @@
 /** Predefined capability lists that an operator can choose for a partner, and the display names of capabilities. */
-import { PROFILE_NAMES, type ProfileName, type ReadyProfile } from '#domain/pki/partners/partner.ts';
+import { type BuiltInProfile, PROFILE_NAMES, type ProfileName } from '#domain/pki/partners/partner.ts';
 import {
   type AlgorithmIdentifier,
   algorithm,
@@ -20,7 +20,7 @@ const rsa = (cipher: string): AlgorithmIdentifier[] =>
   list(algorithm(cipher, 'absent'), transportIdentifier('rsa-oaep-sha256'), algorithm(OID.rsaPss, 'absent'));
 
 /** `automatic` adds no capabilities. */
-export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly AlgorithmIdentifier[]>> = {
+export const PROFILE_CAPABILITIES: Readonly<Record<BuiltInProfile, readonly AlgorithmIdentifier[]>> = {
   automatic: [],
   strong: rsa(OID.aes256Gcm),
   compatible: list(algorithm(OID.aes256Cbc, 'absent')),

@@ -6,7 +6,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { CLOUD_ADDRESSES } from '#domain/mail/cloud/cloud-addresses.ts';
-import type { CloudWords } from '#domain/mail/cloud/cloud-server.ts';
+import type { CloudTokenVersions } from '#domain/mail/cloud/cloud-server.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -49,7 +49,7 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
   return { name: 'publish cloud mail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
-const validSecrets = (secrets: CloudWords | undefined) =>
+const validSecrets = (secrets: CloudTokenVersions | undefined) =>
   secrets ? [secrets.now, ...(secrets.before ? [secrets.before] : [])] : [];
 
 /** The admin API waits for `way` to change before it tests the return route. */
@@ -76,7 +76,7 @@ async function routeOf(
 ): Promise<CloudRoute> {
   const { domains, host, relayHost, port, user } = settings;
   const open = (token: string): Promise<string> => openSecret(keys, token);
-  const openSecrets = (known: CloudWords | undefined): Promise<string[]> =>
+  const openSecrets = (known: CloudTokenVersions | undefined): Promise<string[]> =>
     Promise.all(validSecrets(known).map(({ sealed }) => open(sealed)));
   return {
     name,

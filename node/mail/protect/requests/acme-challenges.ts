@@ -10,7 +10,7 @@ import {
   type ExternalRequest,
   externalRequestDecider,
   externalRequestStream,
-  seenBy,
+  requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -48,7 +48,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   function waiting(address: string): Waiting | null {
     const issuer = issuerOfAddress(models.externalIssuing.issuers, address);
     if (issuer?.protocol !== 'acme') return null;
-    const request = seenBy(models.externalIssuing.requestOf(addressKey(address)), issuer.url);
+    const request = requestForIssuer(models.externalIssuing.requestOf(addressKey(address)), issuer.url);
     return request.status === 'waiting' ? request : null;
   }
 

@@ -7,7 +7,7 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { Residence } from '#domain/pki/keys/key-record.ts';
+import type { HsmKeyUris } from '#domain/pki/keys/key-record.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
@@ -53,7 +53,7 @@ export interface HsmKeyRef {
   readonly form: 'resident';
   readonly keyId: string;
   readonly publicKey: KeyObject;
-  readonly residence: Residence;
+  readonly residence: HsmKeyUris;
 }
 
 export type KeyOperation = Exclude<HsmOperation, { do: 'generate' }>;
@@ -141,7 +141,7 @@ export class HsmKeys {
    * Serves operations forwarded by other gateways. `residenceOf` consults the log and rejects with `no-such-key` for a
    * non-HSM key.
    */
-  forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForwardedOperationsPort {
+  forGateways(residenceOf: (keyId: string) => Promise<HsmKeyUris>): ForwardedOperationsPort {
     return {
       operateFor: ({ gateway, operation }) => {
         const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
@@ -158,7 +158,7 @@ export class HsmKeys {
 
   async #operateFor(
     operation: HsmOperation,
-    residenceOf: (keyId: string) => Promise<Residence>,
+    residenceOf: (keyId: string) => Promise<HsmKeyUris>,
   ): Promise<HsmResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
@@ -188,7 +188,7 @@ async function counted<T>(counts: { operations: number; failed: number }, run: (
   }
 }
 
-export function hsmKeyRef(keyId: string, publicKey: Uint8Array, residence: Residence): HsmKeyRef {
+export function hsmKeyRef(keyId: string, publicKey: Uint8Array, residence: HsmKeyUris): HsmKeyRef {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
   return { form: 'resident', keyId, publicKey: key, residence };
 }

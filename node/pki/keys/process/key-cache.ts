@@ -10,7 +10,7 @@ import { LRUCache } from 'lru-cache';
 import type { PrivateKey } from 'openpgp';
 import { z } from 'zod';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
+import { type HsmKeyUris, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
@@ -112,7 +112,7 @@ export class KeyCache {
   }
 
   /** An HSM key's URI on each gateway. Rejects with `no-such-key` for a non-HSM key. */
-  async residenceOf(keyId: string): Promise<Residence> {
+  async residenceOf(keyId: string): Promise<HsmKeyUris> {
     const residence = await this.#residenceInLog(keyId);
     if (!residence) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
     return residence;
@@ -146,7 +146,7 @@ export class KeyCache {
   }
 
   /** Null for a key that is sealed in the log; empty for an HSM key that no gateway can currently reach. */
-  async #residenceInLog(keyId: string): Promise<Residence | null> {
+  async #residenceInLog(keyId: string): Promise<HsmKeyUris | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
     const created = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
     const residence = { ...(created?.success && created.data.resident) };

@@ -15,7 +15,7 @@ import {
   type KeyMove,
   type KeyStoreState,
   keyStoreDecider,
-  secretSeries,
+  secretsVersion,
 } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -125,7 +125,7 @@ export class MasterKeyJob {
         'unavailable',
         `a token lacks ${unsuitable.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
       );
-    const series = secretSeries(state, removals);
+    const series = secretsVersion(state, removals);
     const wrapped = await replacing.run({ replacement: `move-${number}`, series, holders, moveTo: to });
     const at = Date.now();
     const begun = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
@@ -146,7 +146,7 @@ export class MasterKeyJob {
     const { node, ledger, clusterKey, takeSecrets } = this.#ports;
     const { removals } = await this.#gateways(state);
     await clusterKey.refresh();
-    await takeSecrets(secretSeries(state, removals));
+    await takeSecrets(secretsVersion(state, removals));
     await forgetReplaced(ledger.vault, node);
     this.#movesApplied = state.moves;
   }

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import {
   alsoTrusted,
   type NodeAuthorities,
-  nextSeries,
+  nextCaKeyVersion,
   type RenewalStep,
   renewalForWitness,
   trustedOf,
@@ -106,7 +106,7 @@ describe('the CAs of a cluster', () => {
     given(...left, removed(c))
       .when(announce(1))
       .records();
-    assert.notEqual(nextSeries(old, 1), nextSeries(old, 2));
+    assert.notEqual(nextCaKeyVersion(old, 1), nextCaKeyVersion(old, 2));
   });
 
   it('advance to the next step when every member has completed the previous one', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { entryKey, type ListEntry, listChange, packed, unpacked } from '#domain/users/list-entry.ts';
-import { groupCycles, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { groupCycles, withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { seatsConcern, seatsDecider } from '#domain/users/seats.ts';
 import { specification } from '../specification.ts';
@@ -125,7 +125,7 @@ describe('nested groups', () => {
   const above: Record<string, string[]> = { board: ['Management'], management: ['All', 'Board'], all: [] };
   const groupsOf = (key: string): string[] => above[key] ?? [];
   it('are resolved completely, and a cycle is stopped and reported', () => {
-    assert.deepEqual(withGroupsAbove(['Board'], groupsOf), ['All', 'Board', 'Management']);
+    assert.deepEqual(withAncestorGroups(['Board'], groupsOf), ['All', 'Board', 'Management']);
     assert.deepEqual(groupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
     assert.deepEqual(
       groupCycles(['A'], () => ['A']),

@@ -1,6 +1,6 @@
 /** Reads approval requests and the approval policy from the read models, and changes them through their deciders. */
 
-import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
 import {
   APPROVABLE_ACTIONS,
@@ -74,14 +74,14 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       const nowMs = deps.nowMs();
       const isVisible = ({ facts }: KnownApproval): boolean =>
         viewer.seesAll ||
-        [facts.by, personBehind(facts.by)].includes(viewer.actor) ||
+        [facts.by, accountableActor(facts.by)].includes(viewer.actor) ||
         mayApprove(facts, viewer.acts);
       const open = approvals.open(nowMs).filter(isVisible);
       const past = [...approvals.all()]
         .filter((item) => !isOpen(item, nowMs) && isVisible(item))
         .slice(-PAST_ROWS);
       return [...open.reverse(), ...past.reverse()].map((approval) => {
-        const isOwn = personBehind(approval.facts.by) === personBehind(viewer.actor);
+        const isOwn = accountableActor(approval.facts.by) === accountableActor(viewer.actor);
         const isPerson = viewer.actor.startsWith('operator/');
         return {
           ...rowOf(approval, nowMs),

@@ -11,7 +11,7 @@
  * consumed before `run` starts; if `run` fails, a new approval is needed.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
 import type { GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -59,12 +59,12 @@ export async function requestApproval(
   const { approvals } = deps.models;
   const { act, about } = action;
   if (!approvals.isDemandedFor(act)) return null;
-  if (by.actor.startsWith('token/') && personBehind(by.actor) === 'cli')
+  if (by.actor.startsWith('token/') && accountableActor(by.actor) === 'cli')
     throw new AdminRefusal(
       'not-allowed',
       'This action requires four-eyes approval. Use a token that an operator created.',
     );
-  if (!personBehind(by.actor).startsWith('operator/')) {
+  if (!accountableActor(by.actor).startsWith('operator/')) {
     throw new AdminRefusal(
       'needs-consent',
       'This action requires four-eyes approval. Identify yourself with: --operator NAME --operator-password-file FILE',

@@ -5,7 +5,7 @@
  * The local command line needs no approval: its user has access to the data folder and may be the only operator left.
  */
 
-import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
@@ -25,7 +25,7 @@ export async function approvedReason(
 ): Promise<string> {
   const { demandedFor } = await ctx.services.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
-  const first = personBehind(ctx.caller?.actor ?? '');
+  const first = accountableActor(ctx.caller?.actor ?? '');
   if (!first.startsWith('operator/')) {
     throw new AdminRefusal(
       'not-allowed',

@@ -1,5 +1,5 @@
 /** Reads custom roles from the read models and changes them through their decider. */
-import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/role.ts';
+import { customRoleDecider, customRoleStream } from '#domain/admin/operators/role.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
@@ -19,12 +19,18 @@ export function rolesService(deps: ServiceDeps) {
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
     /** Creates or updates a role. The change applies from each holder's next request. */
     async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
-      await perform(deps, ownRoleDecider, ownRoleStream(name), { type: 'DefineRole', name, permissions }, by);
+      await perform(
+        deps,
+        customRoleDecider,
+        customRoleStream(name),
+        { type: 'DefineRole', name, permissions },
+        by,
+      );
     },
     async remove({ name }: { name: string }, by: Actor) {
       await awaitReadModels(deps); // Include assignments just made on another gateway.
       const command = { type: 'RemoveRole', holders: holders(name).length } as const;
-      await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
+      await perform(deps, customRoleDecider, customRoleStream(name), command, by);
     },
   };
 }

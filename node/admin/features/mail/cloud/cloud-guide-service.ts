@@ -3,7 +3,7 @@
 import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
-import { type ExchangeSetup, supportRequest, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
+import { type ExchangeSetup, supportRequest, testKeyword } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -87,7 +87,7 @@ export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps
         kind: server.settings.kind,
         gatewayHost: hostOf(server),
         certificateName,
-        testWord: testWord({ name }),
+        testWord: testKeyword({ name }),
         supportRequest: isReady ? supportRequest(exchangeSetup(name, NO_WORDS)) : null,
       };
     },

@@ -1,6 +1,6 @@
 /** Procedures for cloud mail servers. */
 import { z } from 'zod';
-import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
+import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
@@ -17,7 +17,7 @@ import {
 const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
 
 const name = line(40);
-const word = z.strictObject({ name, use: z.enum(WORD_USES), reason });
+const word = z.strictObject({ name, use: z.enum(TOKEN_USES), reason });
 
 export const cloudRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>

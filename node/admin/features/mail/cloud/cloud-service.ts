@@ -3,11 +3,11 @@ import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:c
 import {
   type CloudServerCommand,
   type CloudTest,
-  type CloudWord,
+  type CloudToken,
   cloudServerDecider,
   cloudServerStream,
   returnBlocker,
-  WORD_USES,
+  TOKEN_USES,
   type WordUse,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
@@ -87,7 +87,7 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
 
   const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
-  async function newWord(): Promise<CloudWord> {
+  async function newWord(): Promise<CloudToken> {
     const word = Array.from({ length: WORD_CHARS }, () => LETTERS[randomInt(LETTERS.length)]).join('');
     return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealed(word) };
   }
@@ -112,8 +112,8 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
     list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
-      const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
+      const entries = TOKEN_USES.map(async (use) => [use, await newWord()] as const);
+      const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudToken>;
       const sealedSettings = await withPassword(settings, null);
       await send(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
     },
@@ -138,7 +138,7 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
     /** The current secret words, in plaintext. */
     async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
       const { words } = requireCloudServer(models, name);
-      const entries = WORD_USES.map(async (use) => {
+      const entries = TOKEN_USES.map(async (use) => {
         const word = words[use]?.now;
         return [use, word ? await openPassword(keys, word.sealed).catch(throwRefusal) : ''] as const;
       });
@@ -157,6 +157,6 @@ function rowOf(server: NamedCloudServer): CloudServerRow {
     passed,
     returns,
     whyNoReturn: returnBlocker(server),
-    oldWords: WORD_USES.filter((use) => words[use]?.before),
+    oldWords: TOKEN_USES.filter((use) => words[use]?.before),
   };
 }

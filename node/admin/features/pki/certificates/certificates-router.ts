@@ -2,7 +2,7 @@
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
-import { TAG_MARKS } from '#domain/pki/partners/key-assignments.ts';
+import { SUBADDRESS_SEPARATORS } from '#domain/pki/partners/key-assignments.ts';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
@@ -224,7 +224,7 @@ export const certificatesRouter = router({
     .mutation(forwardTo((services) => services.certificates.unassign)),
 
   chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(TAG_MARKS), reason }))
+    .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(SUBADDRESS_SEPARATORS), reason }))
     .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
   createKeys: change({

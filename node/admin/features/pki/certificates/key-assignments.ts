@@ -1,6 +1,10 @@
 /** Assigns certificates and keys to addresses that they do not contain. */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/key-assignments.ts';
+import {
+  keyAssignmentDecider,
+  keyAssignmentStream,
+  type TagMark,
+} from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -40,7 +44,7 @@ export async function assignKey(
       'not-allowed',
       `This is one of your own keys, and ${target} is not in any of your mail domains.`,
     );
-  await perform(deps, reachDecider, reachStream(target), { type, target, key: id }, by);
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), { type, target, key: id }, by);
 }
 
 export async function chooseTagMark(
@@ -51,7 +55,7 @@ export async function chooseTagMark(
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', `${request.domain} is not a domain name.`);
   const command = { type: 'ChooseTagMark', target, mark: request.mark } as const;
-  await perform(deps, reachDecider, reachStream(target), command, by);
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, by);
 }
 
 /** Parses an address, or a domain with or without a leading `@`. */

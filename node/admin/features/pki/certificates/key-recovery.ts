@@ -4,7 +4,7 @@
  */
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { reachStream } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -91,7 +91,7 @@ function smimeKeys({ models }: ServiceDeps, address: string): Omit<FoundKey, 'ro
 
 /** The IDs of all keys ever assigned to an address or domain. */
 async function everAssigned({ ledger }: ServiceDeps, target: string): Promise<Set<string>> {
-  const events = await ledger.readStream(reachStream(target));
+  const events = await ledger.readStream(keyAssignmentStream(target));
   return new Set(
     events
       .filter(({ kind }) => kind === 'KeyAssigned')

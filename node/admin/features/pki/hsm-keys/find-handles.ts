@@ -9,7 +9,12 @@
  * it. All are checked if that one fails, and once a day.
  */
 import { randomUUID } from 'node:crypto';
-import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
+import {
+  type HsmKeyUris,
+  type KeyCommand,
+  keyRecordDecider,
+  keyStream,
+} from '#domain/pki/keys/key-record.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -39,7 +44,7 @@ export interface FoundHandles {
 
 interface HsmKey {
   readonly keyId: string;
-  readonly resident: Residence;
+  readonly resident: HsmKeyUris;
 }
 
 export type HandleSearch = ReturnType<typeof handleSearch>;

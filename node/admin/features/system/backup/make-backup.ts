@@ -3,7 +3,7 @@ import {
   type BackupPlan,
   type BackupTarget,
   expiredBackups,
-  KEPT_MIN,
+  RETAINED_BACKUPS_MIN,
 } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
 import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
@@ -77,7 +77,7 @@ export async function removeExpired(
     const tested = new Set([made.name]); // Its result is not recorded yet.
     // Read the event log: after a long run of failures, the read models no longer have the earlier good backups.
     for (const { name } of own) {
-      if (tested.size === KEPT_MIN) break;
+      if (tested.size === RETAINED_BACKUPS_MIN) break;
       if (hasPassed(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
     }
     for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (item) =>

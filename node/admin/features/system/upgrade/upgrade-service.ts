@@ -3,7 +3,12 @@
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
-import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import {
+  currentGatewayOf,
+  UPGRADE_STREAM,
+  type UpgradeCommand,
+  upgradeDecider,
+} from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -139,7 +144,7 @@ function upgradeService(
 
   async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
-    const turn = state === 'running' ? turnOf(upgrade) : null;
+    const turn = state === 'running' ? currentGatewayOf(upgrade) : null;
     const detail = turn ? ((await waitOf(turn.node)) ?? 'it is not responding') : cause;
     const gateways = upgrade.gateways.map(({ name }) => name);
     const byHand = way?.byHand ?? false;
@@ -170,7 +175,7 @@ function upgradeService(
     ) {
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
-      if (turnOf(last) !== null) throw refusal('another-upgrade');
+      if (currentGatewayOf(last) !== null) throw refusal('another-upgrade');
       const found = await survey().catch(throwRefusal);
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
@@ -227,7 +232,7 @@ export const upgradeAlerts =
   (models: Pick<ReadModels, 'upgrade'>): AlertSource =>
   () => {
     const { last } = models.upgrade;
-    const name = turnOf(last)?.name;
+    const name = currentGatewayOf(last)?.name;
     if (last?.state !== 'stopped' || name === undefined) return [];
     const { version, step, cause } = last;
     return [createAlert('amber', 'upgrade-stopped', { version, name, step, cause })];

@@ -10,7 +10,7 @@ import {
   type HaltReason,
 } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
@@ -308,7 +308,7 @@ function membershipOf(
     const key = entryKey(group);
     const known = above.get(key);
     if (known) return known;
-    const found = withGroupsAbove([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
+    const found = withAncestorGroups([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
     above.set(key, found);
     return found;
   };

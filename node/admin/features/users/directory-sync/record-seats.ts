@@ -2,7 +2,7 @@
 import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Decider, Instant } from '#domain/kernel/decider.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
@@ -97,7 +97,7 @@ function draftsOf(
       ofPerson(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
     const target = addressKey(address);
     const assigned = keysOf(models, change.before).map((key) => assigning(target, key, at));
-    decide(reachDecider, reachStream(target), models.reach.of(target), ...assigned);
+    decide(keyAssignmentDecider, keyAssignmentStream(target), models.reach.of(target), ...assigned);
   }
   return drafts;
 }

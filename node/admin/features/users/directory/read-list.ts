@@ -3,7 +3,7 @@
 import { isGroupAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import type { ListKind } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { rowsOf, type TableRow } from '#node/admin/server/api/read-table.ts';
@@ -39,7 +39,7 @@ function readWholeDirectory(table: ParsedTable): ReadEntries | null {
   const ofGroups = members.entries.filter((item) => isGroupAddress(item) && !taken.has(item.name));
   const entries = [...people.entries, ...ofGroups].map((person) => ({
     ...person,
-    groups: withGroupsAbove([...person.groups, ...groupsOf(entryKey(person.name))], groupsOf),
+    groups: withAncestorGroups([...person.groups, ...groupsOf(entryKey(person.name))], groupsOf),
   }));
   return {
     ...people,

@@ -15,7 +15,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import {
@@ -103,7 +103,12 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
     deputy: (absent, by) => run(deputyDecider, deputyStream(absent), { type: 'DismissDeputy', at }, by),
     assignment(id, by) {
       const [key, target] = splitId(id);
-      return run(reachDecider, reachStream(target), { type: 'UnassignKey', target, key, at }, by);
+      return run(
+        keyAssignmentDecider,
+        keyAssignmentStream(target),
+        { type: 'UnassignKey', target, key, at },
+        by,
+      );
     },
     async 'own-certificate'(id, by) {
       // External senders must stop encrypting to a key that no longer exists.

@@ -7,7 +7,7 @@ import { fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isAlreadyUnpacked, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
-import { carriedFiles } from '#domain/mail/carried-files.ts';
+import { attachmentFactsOf } from '#domain/mail/carried-files.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
@@ -72,7 +72,7 @@ export function filesAndPackages(packed: MailContent): MailFacts['attachments'] 
   const { mail, hasUnread } = unpacked(packed).hasUnread ? unpack(packed, true) : unpacked(packed);
   const packagesIn = ({ entity }: MailContent): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
   return [
-    ...carriedFiles(mail.octets, mail.entity, new Set(packagesIn(mail))),
+    ...attachmentFactsOf(mail.octets, mail.entity, new Set(packagesIn(mail))),
     ...packagesIn(packed).map((file) => ({
       name: fileNameOf(file),
       type: file.contentType.value,

@@ -14,7 +14,7 @@ import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
-import { type LayerReport, notShown, verdictOf } from '#domain/mail/verdict.ts';
+import { asUndecrypted, type LayerReport, verdictOf } from '#domain/mail/verdict.ts';
 import { entityOf, type MailContent } from '../content/content.ts';
 import { leftClosedIn } from '../content/protected-part.ts';
 import { disarmUnproven, isUnproven } from './disarm.ts';
@@ -53,7 +53,7 @@ export async function openAttached(part: MailContent, context: OpenContext, open
   const safe = restored && disarmUnproven(restored, layers, scratch);
   const inside = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
   if (!safe || !inside) {
-    const undecrypted = encrypted.map((layer) => partOf(notShown(layer)));
+    const undecrypted = encrypted.map((layer) => partOf(asUndecrypted(layer)));
     return { layers: undecrypted, content: null, left: undecrypted.length > 0 ? left : leftClosedIn(part) };
   }
   const isAuthenticated = !isUnproven(layers);

@@ -18,7 +18,7 @@ import type { Conversions } from '#domain/mail/conversions.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { asksForRetry } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
-import { NO_PROTECTION, notShown, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
+import { asUndecrypted, NO_PROTECTION, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-set.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
@@ -178,7 +178,7 @@ function versionOf(
     ...(isUnsigned && { signatureRemoved: true }),
   };
   if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...flags };
-  return { ...asReceived, verdict: verdictOf(layers.map(notShown), left) };
+  return { ...asReceived, verdict: verdictOf(layers.map(asUndecrypted), left) };
 }
 
 /** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */

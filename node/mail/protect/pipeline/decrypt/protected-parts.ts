@@ -17,7 +17,7 @@ import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { sameText } from '#domain/mail/alternative-text.ts';
-import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/mail/verdict.ts';
+import { asUndecrypted, type LayerReport, type LeftClosed, verdictOf } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { containsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
@@ -78,7 +78,7 @@ export async function openParts(
   }
   if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
   const inside = reassemble(parts, contents, steps);
-  return { layers: inside ? layers : layers.map(notShown), inside, unwraps: inside !== null, left };
+  return { layers: inside ? layers : layers.map(asUndecrypted), inside, unwraps: inside !== null, left };
 }
 
 /** The fingerprint of a part's valid signer; `''` if there is none. */

@@ -12,7 +12,7 @@ import {
   type CloudRouting,
   cloudDestinationOf,
 } from '#domain/mail/cloud/cloud-routes.ts';
-import { isMark } from '#domain/mail/cloud/loop-mark.ts';
+import { isValidLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { isAutomatic } from '#domain/mail/notice.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
@@ -96,7 +96,7 @@ async function passThroughReason(
     // Mail from one cloud server to another is a separate pass.
     if (destination === null || destination.slice(destination.indexOf('/') + 1) !== cloud.server)
       return false;
-    return isMark(markAt(destination), destination, fields, Date.now(), mac);
+    return isValidLoopMark(markAt(destination), destination, fields, Date.now(), mac);
   };
   for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)

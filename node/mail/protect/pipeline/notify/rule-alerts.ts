@@ -10,7 +10,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { RuleNotice } from '#domain/formats/smtp/envelope.ts';
-import { buildNotice, isAutomatic, NOTICE_MARK, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { buildNotice, isAutomatic, NOTICE_HEADER, ownerOf, reportDomain } from '#domain/mail/notice.ts';
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
@@ -75,7 +75,7 @@ const isFrom = ({ facts, from }: Planned, address: string): boolean =>
   );
 
 async function isOwnAlert({ entity: { header } }: Planned, ports: PipelinePorts): Promise<boolean> {
-  const mark = firstValue(header, NOTICE_MARK.toLowerCase());
+  const mark = firstValue(header, NOTICE_HEADER.toLowerCase());
   const messageId = firstValue(header, 'message-id');
   return mark !== null && messageId !== null && mark === (await markOf(messageId, ports));
 }

@@ -12,7 +12,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { mayAutoReply } from '#domain/mail/notice.ts';
 import type { OpenedMail, OutgoingMail } from '#domain/mail/stages.ts';
-import { isHtml, shownTexts, textOfPart } from '#domain/mail/text-parts.ts';
+import { inlineTexts, isHtml, textOfPart } from '#domain/mail/text-parts.ts';
 import { isRecallRequest } from '#domain/partners/pdf/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
@@ -88,7 +88,7 @@ async function isRecalled(
   [, spoolId = '', itemList = '', mac = '']: RegExpExecArray,
   { keys, callMain }: Pick<PipelinePorts, 'keys' | 'callMain'>,
 ): Promise<boolean> {
-  const [first] = shownTexts(mail.entity);
+  const [first] = inlineTexts(mail.entity);
   const text = first && textOfPart(mail.octets, first);
   if (!first || !text || !isRecallRequest(text, isHtml(first))) return false;
   const expected = Buffer.from(await macOf(keys, spoolId, itemList, author));

@@ -7,7 +7,7 @@
 import { multipartSigned, pgpEncrypted, pgpSignaturePart } from '#domain/formats/mime/compose.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigns } from '#domain/policy/plan.ts';
+import type { DomainSigningMode } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
@@ -18,11 +18,11 @@ import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
 import { innerEntity } from './inner-entity.ts';
 
 export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
-  const signers = new Map<DomainSigns | undefined, Promise<OpenPgpSigner | null>>();
+  const signers = new Map<DomainSigningMode | undefined, Promise<OpenPgpSigner | null>>();
   // The time of sending, not of arrival: a key may have been renewed while the message waited.
   const atMs = Date.now();
 
-  async function findSigner(signAs: DomainSigns | undefined): Promise<OpenPgpSigner | null> {
+  async function findSigner(signAs: DomainSigningMode | undefined): Promise<OpenPgpSigner | null> {
     const { author } = mail.facts;
     if (author === null) return null;
     const { openpgp } = await ports.callMain('signingKeys', { address: author, method: 'openpgp', signAs });

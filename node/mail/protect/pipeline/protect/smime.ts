@@ -2,7 +2,7 @@
 
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigns, TimeStampDemand } from '#domain/policy/plan.ts';
+import type { DomainSigningMode, TimeStampDemand } from '#domain/policy/plan.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
@@ -32,13 +32,13 @@ const NO_FIELDS = new Uint8Array(0);
 type Signer = Omit<SignRequest, 'scheme'>;
 
 export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
-  const keysOf = new Map<DomainSigns | undefined, Promise<SigningKeys>>();
+  const keysOf = new Map<DomainSigningMode | undefined, Promise<SigningKeys>>();
   const signed = new Map<string, Promise<Content>>();
   const versions: Version[] = [];
   const stampers = new Map<TimeStampDemand | undefined, SignatureStamper | null>();
 
   async function findSigner(
-    signAs: DomainSigns | undefined,
+    signAs: DomainSigningMode | undefined,
     recipients: readonly RecipientKeys[],
   ): Promise<Signer | null> {
     const { author } = mail.facts;

@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileLabel } from '#domain/formats/mime/attachment.ts';
-import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import { detachableFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -24,7 +24,7 @@ const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never i
 /** `from` is the From address. Returns the same version if nothing is removed. */
 export async function detachKeyFiles(version: Version, from: string, callMain: CallMain): Promise<Version> {
   const files = new Set<MimeEntity>();
-  const candidates = looseFiles(version.entity)
+  const candidates = detachableFiles(version.entity)
     .filter((part) => isOpenPgpKeyFile(part) || isCertificateFile(part))
     .filter((part) => part.end - part.bodyStart <= PART_BYTES_MAX);
   for (const part of candidates.slice(0, FILES_MAX)) {

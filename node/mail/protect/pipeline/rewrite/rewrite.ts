@@ -15,7 +15,7 @@ import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { autocryptField } from '#domain/mail/autocrypt.ts';
-import { delegateMark } from '#domain/mail/delegate-mark.ts';
+import { delegateHeaderEdits } from '#domain/mail/delegate-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/groups.ts';
 import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
@@ -223,7 +223,7 @@ export async function rewriteVersion(
     rewritten = withEdits(rewritten, edits);
   }
   if (copy.deputyFor !== undefined)
-    rewritten = withEdits(rewritten, delegateMark(rewritten.entity, copy.deputyFor, language));
+    rewritten = withEdits(rewritten, delegateHeaderEdits(rewritten.entity, copy.deputyFor, language));
   for (const edit of copy.headerEdits) {
     const { header: current } = rewritten.entity;
     rewritten = withEdits(

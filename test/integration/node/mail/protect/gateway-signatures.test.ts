@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -69,7 +69,13 @@ async function said(mail: Buffer | string, from = alice): Promise<{ status: stri
 
 async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'UnassignKey' = 'AssignKey') {
   const command = { type, target, key, at: Date.now() } as const;
-  await execute(theirs.gateway.ports.ledger, reachDecider, reachStream(target), command, meta());
+  await execute(
+    theirs.gateway.ports.ledger,
+    keyAssignmentDecider,
+    keyAssignmentStream(target),
+    command,
+    meta(),
+  );
   await theirs.refresh();
 }
 

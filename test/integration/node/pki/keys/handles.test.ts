@@ -8,7 +8,7 @@ import { createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
 import { renameSync } from 'node:fs';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
+import { type HsmKeyUris, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type HandleSearch, handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -51,7 +51,7 @@ const reached = (): string[] =>
 async function make(keyId: string, gateway = 'gateway-1'): Promise<void> {
   const { publicKey, uri } = await first.hsm.generate({ id: keyId, algorithm });
   publicKeys.set(keyId, publicKey);
-  const resident: Residence = { [gateway]: uri };
+  const resident: HsmKeyUris = { [gateway]: uri };
   const owner = { kind: 'person', address: 'alice@example.org' } as const;
   const facts = { keyId, technology: 'smime', usage: 'both', owner, resident } as const;
   const command = { type: 'RecordGeneratedKey', ...facts, publicKey: toBase64Url(publicKey), at: 0 } as const;

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { constants, createPublicKey, type KeyObject, publicEncrypt, randomBytes, verify } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import type { Residence } from '#domain/pki/keys/key-record.ts';
+import type { HsmKeyUris } from '#domain/pki/keys/key-record.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from '#node/cluster/peer/hsm-key-route.ts';
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
@@ -140,7 +140,7 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       ciphertext: TBS,
       lengthBytes: 32,
     } as const;
-    const use = (residence: Residence) =>
+    const use = (residence: HsmKeyUris) =>
       resident.use(hsmKeyRef('resident', made.publicKey, residence), operation);
     assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
     await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });

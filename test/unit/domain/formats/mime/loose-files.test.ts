@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileLabel, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import { detachableFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 
@@ -21,7 +21,7 @@ function without(mail: string, ...out: readonly string[]): { loose: string[]; re
   const octets = octetsOf(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const loose = looseFiles(parsed.mail);
+  const loose = detachableFiles(parsed.mail);
   const files = new Set(loose.filter((part) => out.includes(fileNameOf(part))));
   const made = withoutFiles(octets, parsed.mail, files);
   return {

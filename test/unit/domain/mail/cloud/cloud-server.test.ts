@@ -5,14 +5,14 @@ import {
   type CloudCertificate,
   type CloudServer,
   type CloudServerCommand,
-  type CloudWord,
+  type CloudToken,
   cloudServerDecider,
 } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 
 const { zero, decide, evolve } = cloudServerDecider;
 const at = 1;
-const word = (digest: string): CloudWord => ({ digest, sealed: `sealed ${digest}` });
+const word = (digest: string): CloudToken => ({ digest, sealed: `sealed ${digest}` });
 const settings = cloudSettingsSchema.parse({
   kind: 'exchange-online',
   domains: ['contoso.example'],

@@ -1,8 +1,8 @@
 /** Assigning keys to addresses that they do not name, and subaddress tags. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
-import { ReachProjection } from '#projections/reach.ts';
+import { keyAssignmentDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
+import { KeyAssignmentsProjection } from '#projections/reach.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import { specification } from '../../specification.ts';
 
@@ -10,7 +10,7 @@ const target = 'company.example';
 const key = `smime/${'ab'.repeat(32)}`;
 
 describe('a domain key', () => {
-  const { given } = specification(reachDecider);
+  const { given } = specification(keyAssignmentDecider);
   const assigned = { type: 'KeyAssigned', target, key, at: 1 } as const;
 
   it('is assigned once, and can be unassigned', () => {
@@ -23,7 +23,7 @@ describe('a domain key', () => {
   });
 
   it('has lower priority than an assignment to a single address', () => {
-    const projection = new ReachProjection();
+    const projection = new KeyAssignmentsProjection();
     const own = { type: 'KeyAssigned', target: 'Anna@company.example', key: 'smime/cd', at: 5 } as const;
     const history = recorded(
       { reach: target, event: assigned },

@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import { exportMany } from '#node/admin/features/pki/certificates/certificate-export.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
@@ -353,7 +353,13 @@ describe('mail client certificates in the directory', () => {
 
     it("are not used for a colleague whose address looks like their owner's with a tag", async () => {
       const mark = { type: 'ChooseTagMark', target: 'example.org', mark: '-', at: Date.now() } as const;
-      await execute(stage.gateway.ports.ledger, reachDecider, reachStream('example.org'), mark, meta());
+      await execute(
+        stage.gateway.ports.ledger,
+        keyAssignmentDecider,
+        keyAssignmentStream('example.org'),
+        mark,
+        meta(),
+      );
       const marie = 'paula-marie@example.org';
       enter('marie', [marie]);
       await sync(true);
