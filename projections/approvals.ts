@@ -1,4 +1,4 @@
-/** Four-eyes approval requests with their decisions, and the actions that require approval. */
+/** Four-eyes approval requests with their decisions, and the actions that require approval (`demandedFor`). */
 
 import {
   type Approval,

@@ -124,7 +124,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     return [...this.rows.values()].filter(({ state }) => state.kind !== null);
   }
 
-  /** `addresses` are all the addresses of one user. */
+  /** The attributes and groups of a user. `addresses` are all the addresses of one user. */
   about(addresses: readonly string[]): PersonFacts {
     if (this.rows.size === 0) return UNLISTED;
     const { entries, groups } = this.#lookUp(addresses);

@@ -22,7 +22,10 @@ export interface SignerSpan {
   readonly to: bigint | null;
 }
 
-/** A diverged history from another generation, brought back by a returning gateway. */
+/**
+ * A diverged history from another generation (the etcd cluster as it was before a recovery), brought back by a returning
+ * gateway.
+ */
 export interface Divergence {
   readonly node: string;
   readonly generation: number;

@@ -1,4 +1,6 @@
-/** The sections of the gateway's state for certificates, keys and CAs. */
+/**
+ * The sections of the gateway's state for certificates, keys and CAs. A `…Mark` field is a short digest that reveals a change.
+ */
 import { revokedEntries } from '#domain/pki/certificates/authority.ts';
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';

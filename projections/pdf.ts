@@ -1,6 +1,6 @@
 /**
- * PDF mail: password metadata for sender and recipient pairs (never the secrets), invitations, lockouts, the policy and
- * templates.
+ * PDF mail: password metadata (never the secrets) for each pair (one sender and one recipient, who share a PDF password),
+ * invitations, lockouts, the policy and templates.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';

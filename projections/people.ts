@@ -1,4 +1,4 @@
-/** Our mail domains, and their users who hold a seat. */
+/** Our mail domains, and their users who hold a seat (a licence to sign and decrypt). */
 
 import { domainOf } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';

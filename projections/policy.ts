@@ -1,6 +1,6 @@
 /**
- * The rule sets: the common one and those of individual organisations. Each has a published version and a draft, with
- * author, time and reason.
+ * The rule sets: the common one and those of individual organisations. Each (a `book`) has a published version and a draft,
+ * with author, time and reason.
  */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';

@@ -1,4 +1,7 @@
-/** The sections of the gateway's state, each as JSON rows. They contain no secrets or password hashes. */
+/**
+ * The sections of the gateway's state, each as JSON rows. They contain no secrets or password hashes. A `…Mark` field is a
+ * short digest that reveals a change, and `place` is a list position or a backup target.
+ */
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';

@@ -11,7 +11,7 @@ import type { Instant, Timed } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export interface NodeAuthority {
-  /** Identifies the CA's signing key in the vault. Each renewal starts a new series. */
+  /** The version of the CA's signing key, which identifies it in the vault. Each renewal increases it. */
   readonly series: number;
   /** DER. */
   readonly certificate: Base64Url;
@@ -120,7 +120,10 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
   }
 }
 
-/** A new generation has its own etcd CAs but keeps the gateway CA. All members must repeat the current step. */
+/**
+ * A new generation (the etcd cluster rebuilt after a lost majority) has its own etcd CAs but keeps the gateway CA. All members
+ * must repeat the current step.
+ */
 export function inNewGeneration<State extends RenewalState>(state: State, started: NodeAuthorities): State {
   const { renewal, authorities } = state;
   const { gateway } = renewal?.other ?? {};
@@ -148,8 +151,8 @@ export function trustedOf(
 }
 
 /**
- * The series for the next CA keys. It changes with every removal, so that no key is used that was generated while a
- * since removed gateway was a member.
+ * The version of the next CA keys. It changes with every removal, so that no key is used that was generated while a since
+ * removed gateway was a member.
  */
 export function nextCaKeyVersion({ gateway, peer, client }: NodeAuthorities, removals: number): number {
   return Math.max(gateway.series, peer.series, client.series) + Math.max(1, removals);

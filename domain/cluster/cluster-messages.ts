@@ -1,4 +1,7 @@
-/** Commands, events and member data of the cluster decider (`cluster.ts`). */
+/**
+ * Commands, events and member data of the cluster decider (`cluster.ts`). A generation is the life of one etcd cluster;
+ * recovery from a lost majority starts the next. A divergence is a run of events that only an older generation has.
+ */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant, Timed } from '#domain/kernel/decider.ts';
 import type { NodeAuthorities, RenewalCommand, RenewalEvent } from './authority-renewal.ts';

@@ -1,5 +1,6 @@
 /**
- * Cluster membership, member roles and the current generation. Stream `cluster`.
+ * Cluster membership, member roles and the current generation (the life of one etcd cluster; recovery from a lost majority
+ * starts the next). Stream `cluster`.
  *
  * There are one, three or five voters, never two or four. With two, losing either would block changes, so the second
  * gateway of a pair is a standby. When a third member joins, all three vote. Role changes that follow from a command

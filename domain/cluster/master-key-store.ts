@@ -1,6 +1,6 @@
 /**
- * Where the cluster key is stored: in files that the `keys` process opens, or in each gateway's HSM (token). Stream
- * `cluster-key`.
+ * Where the cluster key (the master key for all secrets in the event log) is stored: in files that the `keys` process opens,
+ * or in each gateway's HSM (token). Stream `cluster-key`.
  *
  * Every gateway publishes its token's wrapping key, and which other gateways' keys its security officer has marked as
  * trusted. A key leaves a token only wrapped for one of those. A move is started here and carried out by one gateway
@@ -36,6 +36,7 @@ export interface KeyMove {
 }
 
 export interface KeyStoreState {
+  /** Where the key is stored now. */
   readonly home: KeyStoreKind;
   readonly move: KeyMove | null;
   /** The number of moves started so far. */
@@ -182,8 +183,8 @@ export function surplusTrust(
 }
 
 /**
- * The series of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so
- * that no secret known to a removed gateway or an old disk copy stays in use.
+ * The version of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so that
+ * no secret known to a removed gateway or an old disk copy stays in use.
  */
 export const secretsVersion = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
   moves + removals;

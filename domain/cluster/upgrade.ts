@@ -49,7 +49,7 @@ export interface Upgrade extends UpgradeRequest {
   /** The number of upgraded gateways, which is also the index of the current one. */
   readonly done: number;
   readonly step: UpgradeStep;
-  /** Null in the `wait` step. */
+  /** How the current gateway upgrades. Null in the `wait` step. */
   readonly way: UpgradeMode | null;
   /** A sentence explaining why it stopped; otherwise empty. */
   readonly cause: string;

@@ -1,8 +1,8 @@
 /**
  * Decides which members vote, keeping their number at one, three or five. Pure.
  *
- * A second gateway is a standby until a third member joins, and then all three vote. Further gateways only follow,
- * unless the operator asks for five voters.
+ * A witness votes but processes no mail. A second gateway is a standby (a non-voting synchronous replica) until a third member
+ * joins, and then all three vote. Further gateways only follow, unless the operator asks for five voters.
  */
 import { type GatewayRole, votes } from './gateway-role.ts';
 

@@ -261,7 +261,7 @@ function typeExtension({ contentType }: MimeEntity): string {
 const extensionOf = (name: string): string =>
   /\.[a-z][a-z\d]{0,4}$|\.7z$/i.exec(name)?.[0].toLowerCase() ?? '';
 
-/** The names that a client may give the file instead of `shown`, if they have another extension. */
+/** The names that a client may give the file instead of `primaryName`, if they have another extension. */
 function otherNames(entity: MimeEntity, primaryName: string): string[] {
   const given = ['content-disposition', 'content-type'].flatMap((field) => {
     const { parameters } = parseParameterised(repaired(firstValue(entity.header, field) ?? ''));

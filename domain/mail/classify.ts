@@ -43,13 +43,13 @@ interface EncryptionKeys extends ClientKeys {
   readonly client?: ClientKeys | undefined;
 }
 
-/** An absent user's delegates and their encryption keys. */
+/** An absent user's delegates (`readers`) and their encryption keys. With `alone`, the absent user gets no copy. */
 export interface Absence {
   readonly readers: readonly (EncryptionKeys & { readonly address: string; readonly withPrivate: boolean })[];
   readonly alone: boolean;
 }
 
-/** What the snapshot knows about the sender, the recipients and their keys. */
+/** What the read models know about the sender, the recipients and their keys. `ruleBook` is the rule set that applies. */
 export interface PeopleFacts {
   readonly sender: { readonly isOurs: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;

@@ -1,5 +1,5 @@
 /**
- * Disarms active content (HTML, and XML that renders as a page) in a decrypted message that had no integrity
+ * Disarms (sanitises) active content (HTML, and XML that renders as a page) in a decrypted message that had no integrity
  * protection.
  *
  * File names are kept, and all other parts are preserved byte for byte. The caller attaches the original of each HTML

@@ -31,7 +31,7 @@ const CHARACTERS_MAX = 50_000;
 const ROUNDS_MAX = 10;
 const PLACEHOLDER = '[…]';
 
-/** The phrases of the notices in all languages. `own` are the custom texts of mail domains. */
+/** The phrases of the notices in all languages. `customTexts` are the custom texts of mail domains. */
 export function noticePhrases(customTexts: readonly string[]): string[] {
   const built = LANGUAGES.map(statusTexts)
     .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])

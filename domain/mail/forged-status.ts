@@ -15,7 +15,7 @@ import { SUBJECT_TAGS } from './subject-tags.ts';
 const STATUS_FIELDS = ['x-sealgate-status', 'x-sealgate-report', 'subject'];
 
 /**
- * Returns the edits that remove forgeries. A message without any needs no edits and stays unchanged. `isProven` means
+ * Returns the edits that remove forgeries. A message without any needs no edits and stays unchanged. `isStatusVerified` means
  * that one of our gateways wrote the status, which is then kept along with its subject tag.
  */
 export function stripForged(entity: MimeEntity, isStatusVerified = false): HeaderEdit[] {
@@ -74,7 +74,7 @@ const CLOSES = /[\p{Pe}\p{Pf}>|¦ǀ]/u;
 function withoutTags(text: string): string {
   const characters = Array.from(text.slice(0, SUBJECT_CHARACTERS_MAX));
   const output: { readonly character: string; readonly skeleton: string }[] = [];
-  const opened: number[] = []; // Indexes into `kept`.
+  const opened: number[] = []; // Indexes into `output`.
   let removed = false;
   for (const character of characters) {
     const openedAt = CLOSES.test(character) ? opened.pop() : undefined;

@@ -1,6 +1,6 @@
 /**
- * Groups the copies that can be sent as one message: those with the same outcome and version, provided no Bcc recipient
- * is revealed.
+ * Groups the per-recipient copies that can be sent as one message: those with the same outcome and version (the content as
+ * decrypted for that recipient), provided no Bcc recipient is revealed.
  */
 
 import { addressKey, withAddress } from '#domain/formats/address/address.ts';

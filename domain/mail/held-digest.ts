@@ -2,7 +2,7 @@
  * The daily quarantine digest for administrators: its schedule, its recipients and the last day it was sent. Disabled
  * by default. The gateway that records a day sends that day's digest, so a cluster sends it only once.
  *
- * Stream `held-digest`.
+ * Stream `held-digest`. "Held" means quarantined.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 

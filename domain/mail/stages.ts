@@ -1,6 +1,6 @@
 /**
- * The type of a message at each pipeline stage. Each stage takes the type that the previous one returns, so skipping a
- * stage does not compile. The verdict is part of the type from `open` onwards.
+ * The type of a message at each pipeline stage. Each stage takes the type that the previous one returns, so skipping a stage
+ * does not compile. The verdict is part of the type from `open` (decryption and verification) onwards.
  */
 
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -99,12 +99,14 @@ export interface MailboxCopy {
   readonly announcement: OutgoingNotice | null;
 }
 
+/** A recipient whose copy is bounced. */
 export interface ReturnedRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly failure: FailureName;
   readonly text: string;
 }
 
+/** A recipient whose copy is quarantined. */
 export interface HeldRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly reason: string;
@@ -116,7 +118,10 @@ export interface HeldRecipient {
   readonly pdfWait?: PdfWait;
 }
 
-/** What a PDF is waiting for: the recipient to choose a password, the event log to commit one, or the messenger to deliver one. */
+/**
+ * What a PDF is waiting for: the recipient to choose a password, the event log to commit one, or the messenger (such as an SMS
+ * gateway) to deliver one.
+ */
 export interface PdfWait {
   readonly why: 'registration' | 'quorum' | 'messenger';
   /** The sender of the message, not the sender that the password is stored under. */
@@ -149,7 +154,7 @@ export interface ProtectedMail extends PlannedMail {
   readonly senderLanguage?: Language | undefined;
   /** The custom texts of the sender's mail domain. If absent, the built-in ones are used. */
   readonly senderNotices?: NoticeTemplate | undefined;
-  /** If set, reports to the sender name only the recipients that the sender wrote to. */
+  /** Set if the sender is external. Reports then name only the recipients that the sender wrote to. */
   readonly stranger: ExternalSender | null;
   readonly notices: readonly OutgoingNotice[];
   /** The organisation of each mail domain. Absent if there is only one organisation. */

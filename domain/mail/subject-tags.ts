@@ -6,6 +6,7 @@ import { isDelegateTag } from './delegate-mark.ts';
 import { statusTexts } from './status-texts.ts';
 
 const ENCRYPTION_PHRASES = ['encrypted', 'notOpened', 'partNotOpened'] as const;
+/** Catalogue keys. `signedAround`: the signature covers only the ciphertext. `unchecked`: its revocation status is unknown. */
 const SIGNATURE_PHRASES = [
   'valid',
   'byGateway',

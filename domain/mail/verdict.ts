@@ -1,7 +1,7 @@
 /**
  * The verdict on an incoming message: how it was protected, and whether decryption and verification succeeded.
  *
- * It is part of the message's type from `open` to `settle`, so no stage can lose it.
+ * It is part of the message's type from decryption to the last pipeline stage, so no stage can lose it.
  */
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 

@@ -1,4 +1,7 @@
-/** Conditions on the sender and the recipient. */
+/**
+ * Conditions on the sender and the recipient. The fields of a definition (`sees`, `doubts`, `begin`) are described in
+ * condition-kind.ts.
+ */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import {

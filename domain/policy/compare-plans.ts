@@ -1,4 +1,4 @@
-/** Compares two plans for a recipient by the protection they provide. Pure. */
+/** Compares two plans for a recipient by the protection they provide. `asks` are their side effects. Pure. */
 import type { Method } from './facts.ts';
 import type { Copy, Protection, RecipientPlan } from './plan.ts';
 import { serialiseFacts } from './recorded-facts.ts';

@@ -14,6 +14,7 @@ export interface CompiledRule {
 }
 
 export interface CompiledRuleSet {
+  /** The source rule set. */
   readonly book: RuleSet;
   readonly rules: readonly CompiledRule[];
 }
@@ -30,7 +31,7 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
 const filter = ruleFilter<CompiledRule>();
 
 /**
- * The first rule that matches for this recipient, or null. A rule listed in `past` is skipped as long as it has a
+ * The first rule that matches for this recipient, or null. A rule listed in `overriddenRules` is skipped as long as it has a
  * `hold` action.
  */
 export function chooseRule(

@@ -1,4 +1,7 @@
-/** Conditions on the directory attributes and groups of the sender and the recipient. */
+/**
+ * Conditions on the directory attributes and groups of the sender and the recipient. The fields of a definition are described
+ * in condition-kind.ts.
+ */
 import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { type ConditionDefinition, text } from './condition-kind.ts';

@@ -56,8 +56,8 @@ const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): b
   methods.some((method) => isSignMethod(method) && client?.possible[method]);
 
 /**
- * Whether the message is still encrypted on delivery. What the gateway could not decrypt is encrypted to the
- * recipient's own key, or is unreadable anyway.
+ * Whether the message is still encrypted on delivery. `closed` says whether it is encrypted before (`asItCame`) and after
+ * (`opened`) decryption. What the gateway could not decrypt is encrypted to the recipient's own key, or is unreadable anyway.
  */
 function arrivesEncrypted(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
   // From inside, only a message that its recipient resent is decrypted.

@@ -1,5 +1,5 @@
 /**
- * Adapts a pass to each address that it forwards the message to. Pure.
+ * Adapts a pass (the actions of a rule that produce one copy) to each address that it forwards the message to. Pure.
  *
  * An internal address receives the message in the form it has behind the gateway. An external address receives it
  * protected as the pass specifies, with that address's own keys. Content that the gateway decrypted is never forwarded

@@ -36,6 +36,7 @@ export function forgedSender(checked: CheckedMail | null | undefined): string | 
 }
 
 export interface CheckedMail {
+  /** The result keyword of each check. */
   readonly words: CheckResults;
   /** The value of `Authentication-Results:`, folded, without the final line break (RFC 8601). */
   readonly results: string;

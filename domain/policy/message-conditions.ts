@@ -1,4 +1,7 @@
-/** Conditions on the message itself and on how it was received. */
+/**
+ * Conditions on the message itself and on how it was received. The fields of a definition (`sees`, `doubts`, `begin`) are
+ * described in condition-kind.ts.
+ */
 import { z } from 'zod';
 import { compilePart, compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { attachment } from './attachment-condition.ts';

@@ -15,6 +15,7 @@ export interface DelegateView {
   readonly book: CompiledRuleSet;
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
+  /** The `hold` rules that an operator has overridden for this message. */
   readonly past: readonly string[];
   /** As for `planRecipient`. */
   readonly others?: ReadonlyMap<string, RecipientFacts>;

@@ -42,7 +42,7 @@ export interface Protection {
   readonly toClient?: true;
 }
 
-/** One copy of the message, produced by one pass. */
+/** One copy of the message, produced by one pass (one of a rule's lists of actions). */
 export interface Copy {
   readonly deliverTo: string;
   /** The absent user for whom `deliverTo` is a delegate. */
@@ -85,7 +85,7 @@ export interface RecipientPlan {
     | { readonly kind: 'back-to-sender'; readonly failure: FailureName; readonly text: string };
   /** The kinds of the author's keys to send to this recipient in a separate message. */
   readonly keysApart?: readonly SignMethod[];
-  /** Absent if the rule has no side effects. */
+  /** The notifications and key generation that the rule requests. Absent if there are none. */
   readonly asks?: SideEffects;
   /** A rule needs directory data that is missing (plan-uncertain.ts). The message first waits for it. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };

@@ -1,7 +1,7 @@
 /**
- * The life cycle of a rule set. A draft is saved as a whole and published as a whole, with a reason, either immediately
- * or at a scheduled time. A scheduled draft cannot be changed, so what takes effect is exactly what was reviewed and
- * approved.
+ * The life cycle of a rule set (a "rule book" in stored names). A draft is saved as a whole and published as a whole, with a
+ * reason, either immediately or at a scheduled time. A scheduled draft cannot be changed, so what takes effect is exactly what
+ * was reviewed and approved.
  *
  * The stream `policy/rule-book` applies to every organisation that has no rule set of its own in
  * `policy/rule-book/<organisation>`. The decider validates the rule set again, so that not even a bug in a caller can

@@ -1,6 +1,6 @@
 /**
- * The delegate who reads an absent user's mail, and for how long. A user has one delegate at a time; the latest
- * appointment wins.
+ * The delegate ("deputy" in stored names) who reads an absent user's mail, and for how long. A user has one delegate at a
+ * time; the latest appointment wins.
  *
  * Stream `deputy/<address>`, with the absent user's canonical address in lower case. The event envelope holds the actor
  * and the reason.

@@ -1,6 +1,6 @@
 /**
- * The company directories (Active Directory, LDAP) that the gateway synchronises with: what it reads from each, who
- * gets a seat, and each directory's condition.
+ * The company directories (Active Directory, LDAP) that the gateway synchronises with: what it reads from each, who gets a
+ * seat (a licence to sign and decrypt), and each directory's condition.
  *
  * Stream `directories`. It records the settings and changes of condition (unreachable, halted, healthy), but not
  * individual reads.
@@ -167,7 +167,7 @@ export type DirectoryCondition =
    * members in doubt.
    */
   | { readonly kind: 'well'; readonly unwritten?: string; readonly doubts?: number }
-  /** `since` is the time of the last successful read. */
+  /** The directory is unreachable. `since` is the time of the last successful read. */
   | { readonly kind: 'silent'; readonly since: Instant; readonly why: string }
   | { readonly kind: 'halted'; readonly reasons: readonly HaltReason[] };
 

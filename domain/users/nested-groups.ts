@@ -23,7 +23,7 @@ export interface GroupPath {
   readonly through: string | null;
 }
 
-/** Like `withGroupsAbove`, with the shortest path to each group. */
+/** Like `withAncestorGroups`, with the shortest path to each group. */
 export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupPath[] {
   const found = new Map<string, GroupPath>();
   let level: GroupPath[] = [...groups].map((name) => ({ name, through: null }));

@@ -1,6 +1,7 @@
 /**
- * The life cycle of one of our users: enrolled (holding a seat), provisioned with keys and certificates, changed,
- * removed. If a directory manages the seat, it can retire the user and later restore them with the same keys.
+ * The life cycle of one of our users: enrolled (holding a seat, the licence to sign and decrypt), provisioned ("equipped")
+ * with keys and certificates, changed, removed. If a directory manages the seat, it can retire the user and later restore them
+ * with the same keys.
  *
  * Stream `person/<address>`, with the canonical address in lower case. Provisioning always appends with an expected
  * version of this stream, so two gateways never provision keys for the same user at the same time.

@@ -1,6 +1,6 @@
 /**
- * The seat limit agreed with the vendor or with whoever pays for the gateway. It only causes warnings: no message is
- * dropped, delayed or bounced because of it, and no user is denied a seat.
+ * The limit on seats (users who sign or decrypt with the gateway) agreed with the vendor or with whoever pays for the gateway.
+ * It only causes warnings: no message is dropped, delayed or bounced because of it, and no user is denied a seat.
  *
  * Stream `seats`.
  */

@@ -1,4 +1,7 @@
-/** Which actions require four-eyes approval; by default, none. Stream `consent-policy`. */
+/**
+ * Which actions require four-eyes approval; by default, none. Stored names call an approval "consent". Stream
+ * `consent-policy`.
+ */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 /** The actions for which approval can be required individually. Their names are stored in the log and must not change. */
@@ -26,6 +29,7 @@ export type GuardedAct = ChosenAct | 'end-consent';
 interface Request {
   /** May be an action from a newer version, which nobody can approve on this gateway. */
   readonly act: string;
+  /** The request's details. For `end-consent`, `acts` lists the actions that would no longer need approval. */
   readonly about: Readonly<Record<string, string>>;
 }
 

@@ -114,7 +114,7 @@ export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Ins
 }
 
 /**
- * `isTested`: the backup passed its restore test. Untested backups count towards `KEPT_MIN` only if there are too few
+ * `isTested`: the backup passed its restore test. Untested backups count towards `RETAINED_BACKUPS_MIN` only if there are too few
  * tested ones.
  */
 export function expiredBackups<Stored extends { readonly madeAtMs: Instant }>(

@@ -2,7 +2,7 @@
  * One backup of one gateway. A backup exports every private key, so its start is recorded before the first byte is
  * written.
  *
- * Stream `backup/<file name>`.
+ * Stream `backup/<file name>`. `place` is the path or URL of the backup target.
  */
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 

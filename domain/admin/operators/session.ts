@@ -20,7 +20,7 @@ export interface SessionStart {
   readonly address: string;
   /** The account's stamp at sign-in. Changing the password or disabling the account changes it, which ends the session. */
   readonly stamp: string;
-  /** The generation of the credentials at sign-in. */
+  /** The change counter of the operator's credentials at sign-in (`Credentials.generation`). */
   readonly generation: number;
   /** When the operator last authenticated, or 0 if the identity provider does not say. */
   readonly provenAt: Instant;

@@ -103,6 +103,7 @@ const refuseList = (reason: AddressRefusal) => ({ ok: false, reason }) as const;
 /** The text between two separators. In `bare`, each comment is replaced by `(`, which no address may contain. */
 interface ListElement {
   bare: string;
+  /** The unquoted text outside comments and angle brackets, which forms the display name. */
   words: string;
   angle: string | null;
   comment: string;

@@ -84,7 +84,7 @@ function needsBase64(octets: Octets, part: MimeEntity, isSigned: boolean): boole
   return isBinary(findings) || (end === octets.sizeBytes && end > bodyStart && !endsWithCrlf(octets, end));
 }
 
-/** `place`: the entity whose position and non-content fields `entity` takes. */
+/** `replaced`: the entity whose position and non-content fields `entity` takes. */
 function* rewritten(
   octets: Octets,
   changed: ReadonlySet<MimeEntity>,

@@ -100,7 +100,7 @@ export type RuleNotice = 'acknowledge' | `alert ${string}`;
 /** The encrypted header that precedes every spooled message. */
 export interface SpoolHeader {
   readonly v: 1;
-  /** `<node>.<epoch>.<ulid>` */
+  /** `<node>.<epoch>.<ulid>`. The epoch increases whenever another gateway takes over the node's spool or hands it back. */
   readonly spoolId: string;
   readonly envelope: Envelope;
   readonly session: SessionFacts;

@@ -11,6 +11,7 @@ import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type ExchangeSetup, testKeyword } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHost' | 'mx'> {
+  /** The secret header tokens: `proof` identifies the tenant, and the others mark mail that the gateway has processed. */
   readonly words: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
   /** Outgoing mail is relayed through Google. */
   readonly relays: boolean;

@@ -8,7 +8,7 @@ export const CLOUD_HEADERS = {
    */
   outgoing: 'X-Sealgate-Outgoing',
   incoming: 'X-Sealgate-Incoming',
-  /** Added with the `proof` token by the customer's Google rule, to outgoing and incoming mail respectively. */
+  /** Added with the tenant's secret `proof` token by the customer's Google rule, to outgoing and incoming mail respectively. */
   fromInside: 'X-Sealgate-From-Inside',
   fromOutside: 'X-Sealgate-From-Outside',
 } as const;

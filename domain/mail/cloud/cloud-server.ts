@@ -13,9 +13,9 @@ export const cloudServerStream = (name: string): string => `cloud-server/${name}
 export type CloudKind = (typeof CLOUD_KINDS)[number];
 
 /**
- * The secret tokens that the customer's cloud rules write or check. Google's rule adds `proof` to mail for the gateway.
- * The gateway adds `outgoing` or `incoming` to mail that it returns, so that the rule for that direction does not route
- * it to the gateway again.
+ * The secret tokens ("words" in stored names) that the customer's cloud rules write or check. Google's rule adds `proof` to
+ * mail for the gateway. The gateway adds `outgoing` or `incoming` to mail that it returns, so that the rule for that direction
+ * does not route it to the gateway again.
  */
 export const TOKEN_USES = ['proof', 'outgoing', 'incoming'] as const;
 export type WordUse = (typeof TOKEN_USES)[number];

@@ -45,12 +45,12 @@ export interface CarrierFacts {
   /** Null for a generic subject. */
   readonly subject: string | null;
   readonly sender: string;
-  /** Set for a partner's copy of their own reply, which is addressed to the partner rather than sent in their name. */
+  /** Set for an external user's copy of their own reply, which is addressed to them rather than sent in their name. */
   readonly ownCopyFor: string | null;
   readonly language: Language;
   /** The template's text, placed before the generic one. */
   readonly mailText: string;
-  /** The purpose of the button in the PDF, or null if it has no button. */
+  /** What the button in the PDF opens: the reply form (`answer`) or the message in webmail (`letter`). Null for no button. */
   readonly button: 'answer' | 'letter' | null;
   readonly boundary: string;
   readonly pdf: Iterable<Uint8Array>;

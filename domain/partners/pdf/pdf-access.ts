@@ -1,7 +1,7 @@
 /**
- * Account lockout for a partner: each wrong password increases the delay before the next attempt, up to a day. An
- * attempt is recorded before the password is checked and counts as failed until it succeeds, so concurrent attempts do
- * not yield extra guesses.
+ * Account lockout for a partner (an external recipient) in the PDF reply portal: each wrong password increases the delay
+ * before the next attempt, up to a day. An attempt is recorded before the password is checked and counts as failed until it
+ * succeeds, so concurrent attempts do not yield extra guesses.
  *
  * Stream `pdf-access/<sender>/<recipient>`, so a failure on one gateway counts on all. An attempt during the lockout
  * records nothing, so an attacker cannot fill the event log.

@@ -1,6 +1,6 @@
 /**
- * Lockout of a network address after wrong passwords, across all pairs and gateways. Beyond a threshold, each failure
- * increases the delay. A correct password, or a day without failures, resets the count.
+ * Lockout of a network address after wrong passwords in the PDF reply portal, across all accounts and gateways. Beyond a
+ * threshold, each failure increases the delay. A correct password, or a day without failures, resets the count.
  *
  * Stream `pdf-address/<digest>`, so the address itself is not in the event log. Only failures are recorded, and none
  * during a lockout, so an attacker cannot fill the event log.

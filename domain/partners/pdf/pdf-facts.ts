@@ -1,8 +1,8 @@
 /**
  * Tells the rules whether a message to one recipient can be protected as a PDF. Pure.
  *
- * No existing password is required: one is generated for the first PDF, or the message waits until the partner has
- * chosen one.
+ * No existing password is required: one is generated for the first PDF, or the message waits until the recipient has chosen
+ * one.
  */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
@@ -12,7 +12,7 @@ import type { PdfInvitation } from './pdf-invitation.ts';
 import { currentPassword, type PdfPair } from './pdf-pair.ts';
 
 export interface PdfFacts {
-  /** The pair has a current password. */
+  /** This sender and recipient (the `pair`) share a current password. */
   readonly hasPassword: boolean;
   /** Why no PDF can be made; empty when one can. */
   readonly whyNot: Reason;

@@ -1,5 +1,6 @@
 /**
- * Self-registration of a partner: invited because a message is waiting, reminded, then registered or expired.
+ * Self-registration of a partner (an external recipient) for PDF mail: invited because a message is waiting, reminded, then
+ * registered or expired.
  *
  * Stream `pdf-invitation/<sender>/<recipient>`. Waiting messages are delivered once the partner has chosen a password.
  * If the invitation expires they bounce, and a later message starts a new invitation.

@@ -1,6 +1,6 @@
 /**
- * The password of one sender and recipient pair: generated for the first PDF, given in a subject, chosen, changed or
- * voided. Previous passwords are kept so that old PDFs can still be opened.
+ * The PDF password of a pair (one internal sender and one external recipient, the partner): generated for the first PDF, given
+ * in a subject, chosen, changed or voided. Previous passwords are kept so that old PDFs can still be opened.
  *
  * Stream `pdf-pair/<sender>/<recipient>`, with `*` as the sender if all senders share one password; addresses are in
  * lower case. Two gateways that see a new pair at once append with the same expected version, so only one password is
@@ -79,6 +79,7 @@ export interface PdfPassword {
   readonly spoolId: string;
   /** When it was replaced or voided; null for the current password. */
   readonly until: Instant | null;
+  /** The messenger (an external service such as an SMS gateway) has accepted the password for delivery. */
   readonly handedOver: boolean;
 }
 

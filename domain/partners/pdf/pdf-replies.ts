@@ -1,5 +1,5 @@
 /**
- * Records the time and size of a partner's replies in the portal, never their content.
+ * Records the time and size of an external recipient's replies in the PDF reply portal, never their content.
  *
  * Stream `pdf-replies/<sender>/<recipient>`. Each form carries a unique submission id that is recorded only once across
  * all gateways, so a double click or a retry after a gateway crash sends only one reply.

@@ -1,5 +1,5 @@
 /**
- * Portal sessions that a partner ended early by signing out.
+ * Sessions in the PDF reply portal that an external recipient ended early by signing out.
  *
  * Sessions are sealed into the browser's cookie so that any gateway can continue them. Only their end is recorded in
  * the event log, which makes a copied cookie useless on every gateway. Stream `pdf-session/<sender>/<recipient>`.

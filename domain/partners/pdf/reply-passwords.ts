@@ -1,6 +1,6 @@
 /**
- * Decides which of a pair's passwords let a partner reply to a message: the one that opens its PDF, and the current
- * one. Pure.
+ * Decides which passwords of a pair (one sender and one recipient, who share a PDF password) let the recipient (the partner)
+ * reply to a message: the one that opens its PDF, and the current one. Pure.
  *
  * A partner who replies to an old message has just opened it with the old password and may not have the newer one. A
  * password that the partner chose invalidates all earlier ones, since they may have changed it because it was

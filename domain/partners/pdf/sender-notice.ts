@@ -21,13 +21,13 @@ type Outcome =
   | { readonly kind: 'smime' | 'openpgp' | 'clear'; readonly isSigned: boolean }
   /** The partner was asked to choose a password; `until` in milliseconds since 1970. */
   | { readonly kind: 'registration'; readonly until: number }
-  /** The event log cannot accept a new password right now, or the messenger is not responding. */
+  /** The event log cannot accept a new password right now, or the messenger (such as an SMS gateway) is not responding. */
   | { readonly kind: 'waiting' };
 
 export type NoticePassword =
-  /** `isRenewed`: the password replaces an earlier one. */
+  /** The notice contains the password. `isRenewed`: it replaces an earlier one. */
   | { readonly kind: 'told'; readonly text: string; readonly isRenewed: boolean }
-  /** The partner already has the password, or gets it another way. */
+  /** The recipient already has the password, or gets it another way. `stated`: the sender gave it in the subject. */
   | { readonly kind: 'known' | 'given' | 'messenger' | 'chosen' | 'stated' };
 
 export interface SenderNotice {

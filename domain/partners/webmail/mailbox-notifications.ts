@@ -10,6 +10,7 @@ import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 export const mailboxNotificationsStream = (address: string): string => `webmail-news/${addressKey(address)}`;
 
 interface Notification {
+  /** `letters`: new messages are waiting. `ending`: an unread message expires soon. */
   readonly what: 'letters' | 'ending';
   /** The message concerned, or the first of several. */
   readonly item: string;

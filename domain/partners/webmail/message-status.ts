@@ -2,8 +2,8 @@
  * The status of one webmail message, as reported to its sender: read, expired unread, or recalled. In a cluster, the
  * gateway that recorded a status sends its notification, including any retries.
  *
- * Stream `webmail-letter/<item name>`. A recall succeeds once every webmail server has confirmed that it never showed the
- * message.
+ * Stream `webmail-letter/<item name>`; stored names call a message a "letter". A recall succeeds once every webmail server has
+ * confirmed that it never showed the message.
  */
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 

@@ -11,7 +11,10 @@ export interface WebmailNotice {
   readonly text: string;
 }
 
-/** `own`: the recipient already knows it. `separately`: it comes from a messenger or an operator. Otherwise, who passes it on. */
+/**
+ * `own`: the recipient already knows it. `separately`: it comes from a messenger (such as an SMS gateway) or an operator.
+ * Otherwise, who passes it on.
+ */
 export type KnownPassword = 'own' | 'separately' | { readonly sharedBy: string };
 
 /** Asks the recipient to choose a password. Until then, `link` opens the mailbox. */

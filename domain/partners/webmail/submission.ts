@@ -1,5 +1,5 @@
 /**
- * What a partner submits in webmail for the gateways to collect: a sealed file with this header before the message. The
+ * What an external user submits in webmail for the gateways to collect: a sealed file with this header before the message. The
  * file name identifies the mailbox. The webmail server assigns it, so a session cannot impersonate another user.
  */
 
@@ -30,7 +30,7 @@ export function isWrittenBy(bytes: Octets, address: string): boolean {
 /** Allows for an uploaded key with many third-party signatures. */
 export const KEY_FILE_BYTES_MAX = 512 * 1024;
 
-/** `a`: a message. `k`: a file with the partner's certificates or OpenPGP key, without private keys. */
+/** `a`: a message. `k`: a file with the user's certificates or OpenPGP key, without private keys. */
 export type SubmissionKind = 'a' | 'k';
 
 export interface SubmissionName {

@@ -1,6 +1,6 @@
 /**
- * A partner's webmail account. The first message opens it, with an initial password and the key that its messages are
- * sealed to. It can later have its password reset or 2FA removed, and be closed and reopened.
+ * The webmail account of a partner (an external recipient). The first message opens it, with an initial password and the key
+ * that its messages are sealed to. It can later have its password reset or 2FA removed, and be closed and reopened.
  *
  * Stream `webmail-account/<address>`, shared by all senders. The private key is stored sealed in the event log, so a
  * forgotten password loses no mail. A password that the partner chooses is never stored here. Secrets are sealed to
@@ -76,7 +76,7 @@ export type WebmailAccountEvent = Timed<
   | { type: 'WebmailAccountReopened' }
   /** The partner chose a password, which the gateways never see. */
   | { type: 'WebmailPasswordChosen' }
-  /** The messenger accepted the password. */
+  /** The messenger (an external service such as an SMS gateway) accepted the password for delivery. */
   | { type: 'WebmailPasswordHandedOver'; password: number }
   | { type: 'WebmailPartnerReminded'; number: number }
   | { type: 'WebmailLanguageSet'; language: Language }

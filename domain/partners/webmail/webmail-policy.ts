@@ -1,6 +1,6 @@
 /**
- * The webmail policy: URL, retention and notifications. Passwords follow the PDF mail policy. Stream `webmail/policy`,
- * always replaced as a whole.
+ * The webmail policy: URL, retention and notifications. Partners are the external users who read mail there. Passwords follow
+ * the PDF mail policy. Stream `webmail/policy`, always replaced as a whole.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, refuse, type Timed } from '#domain/kernel/decider.ts';

@@ -18,7 +18,7 @@ export interface OwnerItem {
   /** Id of the certificate or key. */
   readonly thing: string;
   readonly endsAt: Instant;
-  /** The stage. */
+  /** Days before expiry: one of `OWNER_STAGES`. */
   readonly days: number;
 }
 
@@ -31,6 +31,7 @@ export type OwnerNoticeEvent = Timed<
 >;
 
 export interface OwnerNotices {
+  /** The notices are enabled. */
   readonly wanted: boolean;
   readonly notified: ReadonlySet<string>;
 }

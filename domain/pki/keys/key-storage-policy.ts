@@ -2,7 +2,7 @@
  * Which new private keys are generated and kept in the hardware security module (HSM). All others are sealed in the
  * log.
  *
- * One stream for all gateways. Existing keys are not moved.
+ * One stream for all gateways. A key's "residence" is where it is stored. Existing keys are not moved.
  */
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 import type { KeyFacts } from './key-record.ts';

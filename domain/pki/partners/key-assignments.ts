@@ -3,7 +3,7 @@
  * domain (such as a partner whose gateway has a single certificate), and sets whether subaddresses (`name+tag@`,
  * RFC 5233 §1) belong to the same user.
  *
- * Stream `reach/<address or domain>`, canonical and in lower case.
+ * Stream `reach/<address or domain>`, canonical and in lower case. A tag `mark` is the subaddress separator.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';

@@ -63,6 +63,7 @@ export interface Remaining {
 
 interface Findings {
   readonly address: string;
+  /** What is to be erased. */
   readonly goes: Erasable;
   readonly remains: readonly Remaining[];
 }
