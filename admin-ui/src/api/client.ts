@@ -3,7 +3,7 @@
 import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 import { confirmationLink } from './confirmation.ts';
-import { AT } from './past.ts';
+import { VIEWED_AT } from './past.ts';
 
 const IDLE_AFTER_MS = 60_000; // After this long without input, background refreshes no longer keep the session alive.
 const BATCH_CALLS_MAX = 20; // The server's limit.
@@ -27,9 +27,9 @@ export const api = createTRPCClient<AdminRouter>({
       headers: ({ opList }) => ({
         'x-sealgate-request': 'page',
         // Session calls always apply to the present, whichever moment is being viewed.
-        ...(AT === null || opList.every(({ path }) => path.startsWith('session.'))
+        ...(VIEWED_AT === null || opList.every(({ path }) => path.startsWith('session.'))
           ? {}
-          : { 'x-sealgate-at': AT }),
+          : { 'x-sealgate-at': VIEWED_AT }),
         ...(Date.now() - lastInputMs > IDLE_AFTER_MS ? { 'x-sealgate-idle': '1' } : {}),
       }),
     }),

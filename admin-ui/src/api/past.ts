@@ -4,7 +4,7 @@
  */
 
 /** A log position, a time, or both as `position@time`. Null for the present. */
-export const AT: string | null = new URLSearchParams(location.search).get('at') || null;
+export const VIEWED_AT: string | null = new URLSearchParams(location.search).get('at') || null;
 
 let pastMs: number | null = null;
 
@@ -13,7 +13,7 @@ export function stopClockAt(atMs: number): void {
 }
 
 /** The time being viewed, so that items that were valid then do not appear expired. */
-export const shownNowMs = (): number => pastMs ?? Date.now();
+export const viewedNowMs = (): number => pastMs ?? Date.now();
 
 /** The URL of a page (by default the current one) at a moment, or in the present if `at` is null. */
 export function urlAt(at: string | null, page: string = location.pathname + location.search): string {

@@ -5,7 +5,7 @@ import { Outlet } from '@tanstack/react-router';
 import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { setConfirmationPrompt } from '../api/confirmation.ts';
-import { AT } from '../api/past.ts';
+import { VIEWED_AT } from '../api/past.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { PasswordForm } from '../auth/password-form.tsx';
 import { CALLBACK_QUERY } from '../auth/provider-redirect.ts';
@@ -63,10 +63,10 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
         <TwoFactorSetupPage onSetUp={() => setSettingUp(false)} />
       </Suspense>
     );
-  if (AT !== null)
+  if (VIEWED_AT !== null)
     return (
       <Suspense>
-        <PastPages at={AT} />
+        <PastPages at={VIEWED_AT} />
       </Suspense>
     );
   return (

@@ -2,7 +2,7 @@
 import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { AT, urlAt } from '../api/past.ts';
+import { urlAt, VIEWED_AT } from '../api/past.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { StackForm } from '../components/forms.tsx';
 import { PointInTimeFields } from '../components/point-in-time-fields.tsx';
@@ -10,7 +10,7 @@ import { BodyText } from '../components/text.tsx';
 
 export default function PointInTimeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const [moment, setMoment] = useState(AT ?? '');
+  const [moment, setMoment] = useState(VIEWED_AT ?? '');
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     location.assign(urlAt(moment));

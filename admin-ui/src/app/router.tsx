@@ -9,7 +9,7 @@ import {
   type RouteComponent,
 } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { AT } from '../api/past.ts';
+import { VIEWED_AT } from '../api/past.ts';
 import { PageHeader } from '../components/layout.tsx';
 import { ButtonLink } from '../components/links.tsx';
 import { Notice } from '../components/notice.tsx';
@@ -18,10 +18,10 @@ import { AuthGate } from './auth-gate.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
-type Search<Name extends string> = { [One in Name]?: string | undefined };
+type Search<Name extends string> = { [Key in Name]?: string | undefined };
 
 /** Accepts these search parameters as text. Empty ones are dropped from the URL. */
-const texts =
+const textParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>) =>
     Object.fromEntries(names.map((name) => [name, text(search[name]) || undefined])) as Search<Name>;
@@ -34,7 +34,7 @@ const messageFilters = (search: Record<string, unknown>): MessageFilters =>
   Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
 /** Like `texts`, but also accepts numbers, which is how the router parses digits. */
-const scalars =
+const scalarParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>): Search<Name> =>
     Object.fromEntries(
@@ -50,7 +50,10 @@ const root = createRootRoute({
   // a string.
   search: {
     middlewares: [
-      ({ search, next }) => ({ ...next(search), ...(AT && { at: /^\d+$/.test(AT) ? Number(AT) : AT }) }),
+      ({ search, next }) => ({
+        ...next(search),
+        ...(VIEWED_AT && { at: /^\d+$/.test(VIEWED_AT) ? Number(VIEWED_AT) : VIEWED_AT }),
+      }),
     ],
   },
 });
@@ -59,8 +62,8 @@ const mails = createRoute({
   getParentRoute: () => root,
   path: '/mails',
   validateSearch: (search: Record<string, unknown>) => ({
-    ...texts('search', 'state')(search),
-    ...scalars('order')(search),
+    ...textParams('search', 'state')(search),
+    ...scalarParams('order')(search),
     ...messageFilters(search),
   }),
   component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MessagesPage'),
@@ -68,20 +71,20 @@ const mails = createRoute({
 const certificates = createRoute({
   getParentRoute: () => root,
   path: '/certificates',
-  validateSearch: texts('search', 'kind'),
+  validateSearch: textParams('search', 'kind'),
   component: lazy(() => import('../pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
 });
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
-  validateSearch: texts('address'),
+  validateSearch: textParams('address'),
   component: lazy(() => import('../pages/certificates/recovery/recovery-page.tsx'), 'RecoveryPage'),
 });
 const systemSetup = createRoute({
   getParentRoute: () => root,
   path: '/system/setup',
   validateSearch: (search: Record<string, unknown>): SetupSearch => ({
-    ...texts('step', 'from', 'to')(search),
+    ...textParams('step', 'from', 'to')(search),
     since: typeof search.since === 'number' ? search.since : undefined,
   }),
   component: lazy(() => import('../pages/system/setup/setup-page.tsx'), 'SetupPage'),
@@ -89,25 +92,25 @@ const systemSetup = createRoute({
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
-  validateSearch: scalars('search', 'actor', 'kind', 'from', 'to'),
+  validateSearch: scalarParams('search', 'actor', 'kind', 'from', 'to'),
   component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
-  validateSearch: scalars('from', 'to'),
+  validateSearch: scalarParams('from', 'to'),
   component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'ChangesPage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
-  validateSearch: scalars('of', 'id', 'organisation'),
+  validateSearch: scalarParams('of', 'id', 'organisation'),
   component: lazy(() => import('../pages/audit-log/history-page.tsx'), 'HistoryPage'),
 });
 const queue = createRoute({
   getParentRoute: () => root,
   path: '/mail-flow/queue',
-  validateSearch: scalars('search', 'state'),
+  validateSearch: scalarParams('search', 'state'),
   component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
 const system = createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage });

@@ -23,7 +23,7 @@ import {
 import { Link, Navigate, useLocation } from '@tanstack/react-router';
 import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { AT } from '../api/past.ts';
+import { VIEWED_AT } from '../api/past.ts';
 import { useCan, useSession, useSignOut } from '../auth/use-session.ts';
 import { RowButton, SubtleButton } from '../components/buttons.tsx';
 import { PageHeader } from '../components/layout.tsx';
@@ -49,7 +49,7 @@ const NAV_ITEMS = [
     to: '/cluster',
     name: 'cluster',
     icon: IconServer2,
-    needs: AT === null ? 'cluster.status' : 'keyHome.status',
+    needs: VIEWED_AT === null ? 'cluster.status' : 'keyHome.status',
   },
   { to: '/system', name: 'system', icon: IconSettings, needs: SYSTEM_TABS.map(({ needs }) => needs) },
   { to: '/operators', name: 'operators', icon: IconShieldCheck, needs: 'operators.list' },
@@ -58,7 +58,7 @@ const NAV_ITEMS = [
 
 /** Pages in these sections can render without making a forbidden call, so nothing else would show that access is denied. */
 const RESTRICTED_SECTIONS: readonly string[] = ['/log', '/operators'];
-const isAt = (item: string, path: string): boolean =>
+const isInSection = (item: string, path: string): boolean =>
   path === item || (RESTRICTED_SECTIONS.includes(item) && path.startsWith(`${item}/`));
 
 export function Shell({ children }: { children: ReactNode }) {
@@ -66,15 +66,16 @@ export function Shell({ children }: { children: ReactNode }) {
   const { opened, isHidden, burger, open, close } = usePhoneMenu();
   const session = useSession();
   const signOut = useSignOut();
-  const isOffered = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
+  const isPermitted = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
     [needs].flat().some((procedure) => session.allowed.includes(procedure));
-  const items = NAV_ITEMS.filter((item) => isOffered(item) && (item.name !== 'mailbox' || session.mailbox));
+  const items = NAV_ITEMS.filter((item) => isPermitted(item) && (item.name !== 'mailbox' || session.mailbox));
   // The overview covers the whole gateway, so an operator limited to one organisation starts at their first available
   // page.
   const [home] = items;
   const path = useLocation({ select: ({ pathname }) => pathname });
   // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
-  const forbiddenItem = AT === null && NAV_ITEMS.find((item) => isAt(item.to, path) && !isOffered(item));
+  const forbiddenItem =
+    VIEWED_AT === null && NAV_ITEMS.find((item) => isInSection(item.to, path) && !isPermitted(item));
   const content = forbiddenItem ? <Forbidden title={t(`${forbiddenItem.name}.nav`)} /> : children;
   return (
     <AppShell

@@ -29,12 +29,12 @@ function useCredentials({ signsIn, onAuthenticated }: CredentialsFormProps) {
     async mutationFn(method: 'typed' | 'passkey'): Promise<SignInResult> {
       const passkey = method === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
       const isPasskeyOnly = passkey !== null && step === null;
-      const proof = {
+      const credentials = {
         ...(!isPasskeyOnly && { password: typed.password }),
         ...(passkey ? { passkey } : step && { code: typed.code }),
       };
-      if (!signsIn) return api.session.confirm.mutate(proof);
-      return api.session.signIn.mutate({ ...proof, ...(!isPasskeyOnly && { name: typed.name }) });
+      if (!signsIn) return api.session.confirm.mutate(credentials);
+      return api.session.signIn.mutate({ ...credentials, ...(!isPasskeyOnly && { name: typed.name }) });
     },
     async onSuccess(result) {
       if (result.kind === 'second-step') setStep(result);

@@ -16,12 +16,12 @@ export interface PageTab {
 export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTab[] }) {
   const { t } = useTranslation();
   const can = useCan();
-  const shown = tabs.filter(({ needs }) => can(needs));
-  if (shown.length < 2) return null;
+  const visibleTabs = tabs.filter(({ needs }) => can(needs));
+  if (visibleTabs.length < 2) return null;
   const hasNestedTabs = (to: string): boolean => tabs.some((tab) => tab.to.startsWith(`${to}/`));
   return (
     <nav className="sg-tabs" aria-label={t(`${topic}.nav`)}>
-      {shown.map(({ to, name }) => (
+      {visibleTabs.map(({ to, name }) => (
         <Link
           key={to}
           to={to}

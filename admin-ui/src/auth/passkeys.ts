@@ -16,11 +16,11 @@ export const supportsPasskeys = (): boolean =>
 
 const descriptors = (ids: readonly string[]) => ids.map((id) => ({ type: 'public-key' as const, id }));
 
-function noPasskey(): never {
+function throwNoPasskey(): never {
   throw new TextError('secondStep.noPasskey');
 }
 
-export async function createPasskey(operator: string, known: readonly string[]) {
+export async function createPasskey(operator: string, credentialIds: readonly string[]) {
   const challenge = await api.session.challenge.mutate();
   const userId = bufferToBase64URLString(crypto.getRandomValues(new Uint8Array(16)).buffer);
   const { id, response } = await startRegistration({
@@ -29,24 +29,24 @@ export async function createPasskey(operator: string, known: readonly string[]) 
       rp: { name: 'Sealgate' },
       user: { id: userId, name: operator, displayName: operator },
       pubKeyCredParams: ALGORITHMS.map((alg) => ({ type: 'public-key', alg })),
-      excludeCredentials: descriptors(known),
+      excludeCredentials: descriptors(credentialIds),
       authenticatorSelection: { residentKey: 'preferred', userVerification: 'preferred' },
     },
-  }).catch(noPasskey);
+  }).catch(throwNoPasskey);
   const { clientDataJSON: client, publicKey = '', authenticatorData: data = '' } = response;
   return { challenge, told: JSON.stringify({ id, client, publicKey, data }) }; // legacy name
 }
 
 /** Without `known`, the passkey replaces the password, so it must verify the user by PIN or biometrics. */
-export async function signWithPasskey(known: readonly string[] | null) {
+export async function signWithPasskey(credentialIds: readonly string[] | null) {
   const challenge = await api.session.challenge.mutate();
   const { id, response } = await startAuthentication({
     optionsJSON: {
       challenge,
-      allowCredentials: descriptors(known ?? []),
-      userVerification: known === null ? 'required' : 'discouraged',
+      allowCredentials: descriptors(credentialIds ?? []),
+      userVerification: credentialIds === null ? 'required' : 'discouraged',
     },
-  }).catch(noPasskey);
+  }).catch(throwNoPasskey);
   const { clientDataJSON: client, authenticatorData: data, signature } = response;
   return { challenge, told: JSON.stringify({ id, client, data, signature }) }; // legacy name
 }

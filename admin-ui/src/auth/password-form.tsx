@@ -11,7 +11,7 @@ const PASSWORD_CHARS_MIN = 12; // The server's limit, checked here for earlier f
 export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const { t } = useTranslation();
   const form = useForm({ current: '', next: '', again: '' });
-  const { current, next, again } = form.values;
+  const { current, next, again: repeated } = form.values;
   const change = useMutation({
     mutationFn: () => api.session.changePassword.mutate({ current, next }),
     onSuccess: () => {
@@ -20,10 +20,10 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
     },
   });
   const tooShort = next !== '' && next.length < PASSWORD_CHARS_MIN;
-  const same = next !== '' && next === current;
-  const different = again !== '' && again !== next;
+  const isUnchanged = next !== '' && next === current;
+  const isMismatch = repeated !== '' && repeated !== next;
   const submit = form.onSubmit(() => {
-    if (next.length >= PASSWORD_CHARS_MIN && !same && next === again) change.mutate();
+    if (next.length >= PASSWORD_CHARS_MIN && !isUnchanged && next === repeated) change.mutate();
   });
   return (
     <form className="sg-surface" onSubmit={submit} style={{ padding: 'var(--mantine-spacing-lg)' }}>
@@ -39,14 +39,14 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
           description={t('newPassword.rule', { count: PASSWORD_CHARS_MIN })}
           autoComplete="new-password"
           {...form.field('next')}
-          error={tooShort ? t('newPassword.tooShort') : same ? t('newPassword.same') : null}
+          error={tooShort ? t('newPassword.tooShort') : isUnchanged ? t('newPassword.same') : null}
           required
         />
         <PasswordInput
           label={t('newPassword.again')}
           autoComplete="new-password"
           {...form.field('again')}
-          error={different ? t('newPassword.different') : null}
+          error={isMismatch ? t('newPassword.different') : null}
           required
         />
         <ErrorNotice error={change.error} />

@@ -5,7 +5,7 @@
 import { api } from '../api/client.ts';
 import { TextError } from '../api/error-text.ts';
 
-const KEY = 'sealgate-provider';
+const STORAGE_KEY = 'sealgate-provider';
 
 /** The provider's query string, captured before the router rewrites it. Null if this is not the callback URL. */
 export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/return' ? location.search : null;
@@ -15,13 +15,16 @@ export async function beginProviderRedirect(confirms: boolean): Promise<string> 
   const response = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
   if (response.kind !== 'go') throw new TextError(`provider.${response.kind}`);
   const from = CALLBACK_QUERY === null ? location.pathname + location.search : '/';
-  localStorage.setItem(KEY, JSON.stringify({ ticket: response.ticket, from }));
+  localStorage.setItem(STORAGE_KEY, JSON.stringify({ ticket: response.ticket, from }));
   return response.url;
 }
 
 export async function finishProviderRedirect(query: string) {
-  const { ticket = '', from = '/' } = JSON.parse(localStorage.getItem(KEY) ?? '{}') as Record<string, string>;
-  localStorage.removeItem(KEY);
+  const { ticket = '', from = '/' } = JSON.parse(localStorage.getItem(STORAGE_KEY) ?? '{}') as Record<
+    string,
+    string
+  >;
+  localStorage.removeItem(STORAGE_KEY);
   const result = await api.session.finishAtProvider.mutate({ ticket, query });
   if (result.kind === 'signed-in') location.replace(location.origin + from);
   return result;

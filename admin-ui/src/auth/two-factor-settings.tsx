@@ -141,29 +141,29 @@ function FactorItem({ name, details, action, onConfirm }: FactorItemProps) {
 
 const QR_PX = 200;
 
-interface Added {
+interface AddFactorResult {
   readonly recoveryCodes: readonly string[];
 }
 
-interface AddingProps {
-  onAdded(added: Added): unknown;
+interface AddFactorCallbacks {
+  onAdded(added: AddFactorResult): unknown;
   onClose(): void;
 }
 
-interface AddDialogProps extends AddingProps {
+interface AddDialogProps extends AddFactorCallbacks {
   readonly title: string;
   readonly label: string;
   readonly children: ReactNode;
-  add(typed: string): Promise<Added>;
+  add(typed: string): Promise<AddFactorResult>;
 }
 
 function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ typed: '' });
-  const adding = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
+  const addFactor = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
   return (
     <Dialog opened title={title} onClose={onClose}>
-      <StackForm onSubmit={form.onSubmit(() => adding.mutate())}>
+      <StackForm onSubmit={form.onSubmit(() => addFactor.mutate())}>
         {children}
         <TextInput
           label={label}
@@ -173,8 +173,8 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
           required
           data-autofocus
         />
-        <ErrorNotice error={adding.error} />
-        <Button type="submit" loading={adding.isPending}>
+        <ErrorNotice error={addFactor.error} />
+        <Button type="submit" loading={addFactor.isPending}>
           {t('factors.setUp')}
         </Button>
       </StackForm>
@@ -185,7 +185,7 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
 type AppEnrolment = Awaited<ReturnType<typeof api.session.beginApp.mutate>>;
 
 /** Sets up an authenticator app. */
-function AppDialog({ enrolment, ...props }: AddingProps & { enrolment: AppEnrolment }) {
+function AppDialog({ enrolment, ...props }: AddFactorCallbacks & { enrolment: AppEnrolment }) {
   const { t } = useTranslation();
   const add = (code: string) => api.session.addApp.mutate({ ticket: enrolment.ticket, code });
   return (
@@ -197,7 +197,7 @@ function AppDialog({ enrolment, ...props }: AddingProps & { enrolment: AppEnrolm
   );
 }
 
-function PasskeyDialog({ known, ...props }: AddingProps & { known: readonly string[] }) {
+function PasskeyDialog({ known, ...props }: AddFactorCallbacks & { known: readonly string[] }) {
   const { t } = useTranslation();
   const operator = useSession().name;
   const add = async (name: string) =>

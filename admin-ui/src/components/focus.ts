@@ -5,7 +5,7 @@
  */
 
 /** Overlays. When one closes, the focus returns to where it came from. */
-const LAYERS = '[role=dialog], [role=menu], .mantine-Notification-root';
+const OVERLAY_SELECTOR = '[role=dialog], [role=menu], .mantine-Notification-root';
 
 interface FocusRecord {
   readonly element: HTMLElement;
@@ -16,11 +16,13 @@ interface FocusRecord {
 
 /** The last focused element in the page and in each overlay. */
 let records: FocusRecord[] = [];
-let isDropped = false;
+let isFocusLost = false;
 let usesKeyboard = false;
 
-const isFocusable = (one: Element | null | undefined): one is HTMLElement =>
-  one instanceof HTMLElement && one.getClientRects().length > 0 && !one.matches(':disabled');
+const isFocusable = (candidate: Element | null | undefined): candidate is HTMLElement =>
+  candidate instanceof HTMLElement &&
+  candidate.getClientRects().length > 0 &&
+  !candidate.matches(':disabled');
 
 /** Can also focus an element that is not a control, so that Tab continues from there. */
 function moveFocus(element: HTMLElement): void {
@@ -32,31 +34,33 @@ function moveFocus(element: HTMLElement): void {
 }
 
 /** Scrolls only for keyboard users. */
-function reveal(element: HTMLElement): void {
+function scrollIntoView(element: HTMLElement): void {
   if (usesKeyboard && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
 }
 
 function rememberFocus({ target: element }: FocusEvent): void {
   if (!(element instanceof HTMLElement)) return;
   const ancestors = [];
-  for (let one: Element = element; one.parentElement; one = one.parentElement)
-    ancestors.push({ parent: one.parentElement, before: one.previousElementSibling });
-  const layer = element.closest(LAYERS);
+  for (let candidate: Element = element; candidate.parentElement; candidate = candidate.parentElement)
+    ancestors.push({ parent: candidate.parentElement, before: candidate.previousElementSibling });
+  const layer = element.closest(OVERLAY_SELECTOR);
   records = [
-    ...records.filter((one) => layer !== null && one.layer !== layer),
+    ...records.filter((candidate) => layer !== null && candidate.layer !== layer),
     { element, layer, ancestors },
   ];
-  isDropped = false;
-  if (layer?.role === 'dialog') reveal(element); // A long dialog may open with the focus on a field near its end.
+  isFocusLost = false;
+  if (layer?.role === 'dialog') scrollIntoView(element); // A long dialog may open with the focus on a field near its end.
 }
 
 function findFocusTarget({ element, ancestors }: FocusRecord): HTMLElement | undefined {
   const sameLabel = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
   if (isFocusable(element)) return element;
-  const { parent, before } = ancestors.find((one) => isFocusable(one.parent)) ?? {};
+  const { parent, before } = ancestors.find((candidate) => isFocusable(candidate.parent)) ?? {};
   const successor = before ? before.nextElementSibling : parent?.firstElementChild;
   // Never another control, which a repeated key press would activate.
-  const area = [successor, parent].filter(isFocusable).find((one) => one === parent || one.tabIndex < 0);
+  const area = [successor, parent]
+    .filter(isFocusable)
+    .find((candidate) => candidate === parent || candidate.tabIndex < 0);
   return [area?.querySelector(`[data-autofocus], ${sameLabel}`), area].find(isFocusable);
 }
 
@@ -65,14 +69,14 @@ function restore(): void {
   if (focused !== document.body && !focused?.matches(':disabled')) return;
   const last = records.at(-1);
   // The user moved the focus away deliberately, by clicking elsewhere or going to the address bar.
-  if (!isDropped && isFocusable(last?.element)) return;
-  isDropped = true;
+  if (!isFocusLost && isFocusable(last?.element)) return;
+  isFocusLost = true;
   const record = records.findLast(({ layer }) => layer === null || isFocusable(layer));
   if (!record || (record.element.isConnected && record.element.matches('[data-loading]'))) return;
   const target = findFocusTarget(record);
   if (!target) return;
   moveFocus(target);
-  reveal(target);
+  scrollIntoView(target);
 }
 
 /** Call once at start-up. */

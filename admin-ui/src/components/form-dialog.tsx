@@ -116,7 +116,13 @@ function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
 }
 
 /** A form dialog that also asks for a reason, which is recorded in the audit log. */
-export function ReasonDialog({ needed = true, word, onConfirm, children, ...props }: ReasonDialogProps) {
+export function ReasonDialog({
+  needed: isReasonRequired = true,
+  word,
+  onConfirm,
+  children,
+  ...props
+}: ReasonDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ reason: '', confirmation: '' });
   const reason = form.values.reason.trim();
@@ -129,16 +135,16 @@ export function ReasonDialog({ needed = true, word, onConfirm, children, ...prop
     <FormDialog
       {...props}
       form={{ reset }}
-      blocked={props.blocked || !isConfirmed || (needed && reason.length < REASON_CHARS_MIN)}
+      blocked={props.blocked || !isConfirmed || (isReasonRequired && reason.length < REASON_CHARS_MIN)}
       onSubmit={() => onConfirm(reason)}
     >
       {children}
       <Textarea
         label={t('reason.label')}
-        description={`${t('reason.help')}${needed ? ` ${t('reason.short')}` : ''}`}
+        description={`${t('reason.help')}${isReasonRequired ? ` ${t('reason.short')}` : ''}`}
         {...form.parsed('reason', singleLine)}
         onKeyDown={submitOnEnter}
-        required={needed}
+        required={isReasonRequired}
         maxLength={500}
         autosize
         minRows={2}

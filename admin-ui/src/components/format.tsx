@@ -4,7 +4,7 @@ import { Text, Tooltip } from '@mantine/core';
 import i18next from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { AT } from '../api/past.ts';
+import { VIEWED_AT } from '../api/past.ts';
 
 const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
   ['day', 86_400_000],
@@ -47,7 +47,7 @@ export function RelativeTime({ atMs }: { atMs: number }) {
   return (
     <Tooltip label={formatDateTime(atMs)}>
       <time dateTime={new Date(atMs).toISOString()}>
-        {AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
+        {VIEWED_AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
       </time>
     </Tooltip>
   );

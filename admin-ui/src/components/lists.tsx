@@ -35,7 +35,14 @@ interface RowListProps<Row> {
  *
  * Place it inside a `<Surface flush>`. A short list has only the export button, without search or filter fields.
  */
-export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: RowListProps<Row>) {
+export function RowList<Row>({
+  name,
+  rows,
+  columns,
+  renderRow,
+  empty,
+  cut: truncationNote,
+}: RowListProps<Row>) {
   const { t } = useTranslation();
   const [selectedView, setView] = useState(DEFAULT_VIEW);
   const [requestedPage, setPage] = useState(0);
@@ -63,10 +70,10 @@ export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: Row
         <ExportButton
           name={name}
           columns={columns}
-          rows={() => ({ rows: matching, gaps: cut ? [cut] : [] })}
+          rows={() => ({ rows: matching, gaps: truncationNote ? [truncationNote] : [] })}
         />
       </Group>
-      {cut && <Caption className="sg-row">{cut}</Caption>}
+      {truncationNote && <Caption className="sg-row">{truncationNote}</Caption>}
     </>
   );
 }
@@ -151,8 +158,8 @@ interface PagedListProps<Row> {
 /** A long list that the server searches, sorts and paginates. */
 export function PagedList<Row>(props: PagedListProps<Row>) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState('');
-  const [search] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [searchInput, setSearchInput] = useState('');
+  const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
   const [page, setPage] = useState(0);
   const [order, setOrder] = useState('');
   const criteria = { search, ...(order !== '' && { order }) };
@@ -169,9 +176,9 @@ export function PagedList<Row>(props: PagedListProps<Row>) {
         <SearchField
           flex="3 1 220px"
           placeholder={props.placeholder}
-          value={typed}
+          value={searchInput}
           onChange={(value) => {
-            setTyped(value);
+            setSearchInput(value);
             setPage(0);
           }}
         />

@@ -23,12 +23,12 @@ interface PointInTimeFieldsProps {
 
 export function PointInTimeFields({ label, initial, onChange }: PointInTimeFieldsProps) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState({
+  const [inputs, setInputs] = useState({
     time: localTime(initial),
     position: /^(\d+)(@|$)/.exec(initial)?.[1] ?? '',
   });
   const update = (time: string, position: string): void => {
-    setTyped({ time, position });
+    setInputs({ time, position });
     const atMs = new Date(time).getTime();
     onChange(Number.isNaN(atMs) ? position : new Date(atMs).toISOString());
   };
@@ -38,14 +38,14 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
         flex="2 1 190px"
         type="datetime-local"
         label={label}
-        value={typed.time}
+        value={inputs.time}
         onChange={(input) => update(input, '')}
       />
       <TextField
         flex="1 1 110px"
         inputMode="numeric"
         label={t('past.orPosition')}
-        value={typed.position}
+        value={inputs.position}
         onChange={(input) => update('', input.replace(/\D/g, ''))}
       />
     </Group>

@@ -9,7 +9,7 @@ import { type FieldProps, SelectField } from './fields.tsx';
 import { Surface } from './layout.tsx';
 import { QueryResult } from './query-result.tsx';
 
-const ALL = '*';
+const ALL_DOMAINS = '*';
 
 export const MAIL_LANGUAGES: readonly MailLanguage[] = ['en', 'de', 'nl', 'fr'];
 
@@ -23,7 +23,7 @@ interface TemplateEditorProps<Template> {
 
 export function TemplateEditor<Template>({ title, queryKey, load, form }: TemplateEditorProps<Template>) {
   const { t } = useTranslation();
-  const [domain, setDomain] = useState(ALL);
+  const [domain, setDomain] = useState(ALL_DOMAINS);
   const query = useQuery({
     queryKey,
     queryFn: async () => {
@@ -38,7 +38,9 @@ export function TemplateEditor<Template>({ title, queryKey, load, form }: Templa
   return (
     <QueryResult query={query}>
       {({ templates, domains }) => {
-        const known = [...new Set([ALL, ...[...domains, ...templates].map((row) => row.domain)])];
+        const domainNames = [
+          ...new Set([ALL_DOMAINS, ...[...domains, ...templates].map((row) => row.domain)]),
+        ];
         const own = templates.find((row) => row.domain === domain)?.template ?? null;
         const language = domains.find((row) => row.domain === domain)?.language ?? null;
         return (
@@ -48,9 +50,9 @@ export function TemplateEditor<Template>({ title, queryKey, load, form }: Templa
               mb="md"
               value={domain}
               onChange={setDomain}
-              data={known.map((name) => ({
+              data={domainNames.map((name) => ({
                 value: name,
-                label: name === ALL ? t('pdf.template.all') : name,
+                label: name === ALL_DOMAINS ? t('pdf.template.all') : name,
               }))}
             />
             <div key={`${domain} ${JSON.stringify(own)}`}>{form(domain, own, language)}</div>

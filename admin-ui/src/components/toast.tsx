@@ -7,7 +7,7 @@ import { useSyncExternalStore } from 'react';
 import { useTranslation } from 'react-i18next';
 import { errorText } from '../api/error-text.ts';
 
-const SHOWN_MS = 5_000;
+const AUTO_DISMISS_MS = 5_000;
 
 let toasts: readonly { id: number; text: string; isWarning: boolean }[] = [];
 let lastId = 0;
@@ -29,7 +29,7 @@ const dismiss = (id: number): void => setToasts(toasts.filter((one) => one.id !=
 export function toast(text: string, tone?: 'warn'): void {
   const id = ++lastId;
   setToasts([...toasts, { id, text, isWarning: tone === 'warn' }]);
-  if (tone !== 'warn') setTimeout(() => dismiss(id), SHOWN_MS);
+  if (tone !== 'warn') setTimeout(() => dismiss(id), AUTO_DISMISS_MS);
 }
 
 /** Reports the failure of a control that has no room for an error notice. */
@@ -37,11 +37,11 @@ export const toastError = (error: unknown): void => toast(errorText(error, i18ne
 
 export function Toasts() {
   const { t } = useTranslation();
-  const shown = useSyncExternalStore(subscribe, () => toasts);
+  const visibleToasts = useSyncExternalStore(subscribe, () => toasts);
   return (
     <Affix position={{ bottom: 20, right: 20 }} zIndex={400}>
       <Stack gap="xs" aria-live="polite" maw="calc(100vw - 40px)">
-        {shown.map(({ id, text, isWarning }) => (
+        {visibleToasts.map(({ id, text, isWarning }) => (
           <Notification
             key={id}
             color={isWarning ? 'orange' : 'seal'}

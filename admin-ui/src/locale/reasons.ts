@@ -11,13 +11,13 @@ type Value =
 /** `english` is shown if there is no code (an earlier version wrote the record) or the code is unknown (a later one did). */
 export function reasonText(value: Value | undefined, english: string, t: TFunction): string {
   let isKnown = true;
-  const format = (one: Value): string => {
-    if (typeof one !== 'object') return String(one);
-    if (!('code' in one)) return one.map(format).join(', ');
+  const format = (part: Value): string => {
+    if (typeof part !== 'object') return String(part);
+    if (!('code' in part)) return part.map(format).join(', ');
     // Filled in a single pass, so that placeholders inside a value (a rule name) are never expanded.
-    const template = t(one.code, { defaultValue: '', skipInterpolation: true });
+    const template = t(part.code, { defaultValue: '', skipInterpolation: true });
     if (template === '') isKnown = false;
-    return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => format(one.params?.[name] ?? ''));
+    return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => format(part.params?.[name] ?? ''));
   };
   const text = value === undefined ? english : format(value);
   return isKnown ? text : english;

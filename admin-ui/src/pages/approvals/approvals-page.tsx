@@ -125,7 +125,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
             {value.split(', ').map((one, index) => (
               <Fragment key={one}>
                 {index > 0 && ', '}
-                <AboutValue name={name} value={one} />
+                <SubjectValue name={name} value={one} />
               </Fragment>
             ))}
           </LongText>
@@ -166,7 +166,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
 }
 
 /** Links a value to its page, if it has one. */
-function AboutValue({ name, value }: { name: string; value: string }) {
+function SubjectValue({ name, value }: { name: string; value: string }) {
   const { t } = useTranslation();
   if (name === 'from') return formatDateTime(Date.parse(value));
   const page = PAGES[name];
@@ -201,15 +201,22 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
   const can = useCan();
   const [draft, setDraft] = useState<ApprovalPolicy['demandedFor'] | null>(null);
-  const { demandedFor, acts, ownActs, persons } = policy;
-  const shown = draft ?? demandedFor;
-  const isChanged = acts.some((action) => shown.includes(action) !== demandedFor.includes(action));
+  const {
+    demandedFor: requiredFor,
+    acts: actions,
+    ownActs: editableActions,
+    persons: operatorCounts,
+  } = policy;
+  const selectedActions = draft ?? requiredFor;
+  const isChanged = actions.some(
+    (action) => selectedActions.includes(action) !== requiredFor.includes(action),
+  );
   const [saving, setSaving] = useState(false);
-  const canRequire = (action: string): boolean => (persons[action] ?? 0) > 1;
+  const canRequire = (action: string): boolean => (operatorCounts[action] ?? 0) > 1;
 
   const save = async (reason: string): Promise<void> => {
     try {
-      await api.approvals.setPolicy.mutate({ acts: [...shown], reason });
+      await api.approvals.setPolicy.mutate({ acts: [...selectedActions], reason });
       toast(t('consentPolicy.done'));
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
@@ -220,20 +227,20 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
   return (
     <Stack gap="sm">
       <BodyText>{t('consentPolicy.text')}</BodyText>
-      {!acts.some(canRequire) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
-      {acts.map((action) => (
+      {!actions.some(canRequire) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
+      {actions.map((action) => (
         <Checkbox
           key={action}
           label={t(`guardedAct.${action}`)}
-          checked={shown.includes(action)}
-          description={!canRequire(action) && acts.some(canRequire) && t('consentPolicy.noSecond')}
+          checked={selectedActions.includes(action)}
+          description={!canRequire(action) && actions.some(canRequire) && t('consentPolicy.noSecond')}
           disabled={
             !can('approvals.setPolicy') ||
-            !ownActs.includes(action) ||
-            (!canRequire(action) && !demandedFor.includes(action))
+            !editableActions.includes(action) ||
+            (!canRequire(action) && !requiredFor.includes(action))
           }
           onChange={({ currentTarget: { checked } }) =>
-            setDraft(checked ? [...shown, action] : shown.filter((one) => one !== action))
+            setDraft(checked ? [...selectedActions, action] : selectedActions.filter((one) => one !== action))
           }
         />
       ))}
@@ -248,7 +255,9 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
         opened={saving}
         title={t('consentPolicy.saveTitle')}
         explanation={t(
-          demandedFor.some((action) => !shown.includes(action)) ? 'consentPolicy.less' : 'consentPolicy.more',
+          requiredFor.some((action) => !selectedActions.includes(action))
+            ? 'consentPolicy.less'
+            : 'consentPolicy.more',
         )}
         action={t('consentPolicy.save')}
         onClose={() => setSaving(false)}

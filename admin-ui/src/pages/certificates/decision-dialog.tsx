@@ -42,36 +42,36 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
     else await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason });
     toast(t(`decision.${decision}.done`));
   };
-  const shown = decision ?? 'trusted';
-  const ofPartner = shown === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
+  const dialogDecision = decision ?? 'trusted';
+  const keySuffix = dialogDecision === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
   return (
     <ReasonDialog
       opened={decision !== null}
-      title={t(`decision.${shown}.title`)}
-      explanation={t(`decision.${shown}.text${ofPartner}`, {
+      title={t(`decision.${dialogDecision}.title`)}
+      explanation={t(`decision.${dialogDecision}.text${keySuffix}`, {
         name: certificate.addresses[0] ?? certificate.name,
       })}
-      action={t(`decision.${shown}.action`)}
-      dangerous={shown === 'revoke'}
+      action={t(`decision.${dialogDecision}.action`)}
+      dangerous={dialogDecision === 'revoke'}
       onClose={onClose}
       onConfirm={perform}
       invalidates={[['certificates']]}
     >
-      {shown === 'trusted' && (
+      {dialogDecision === 'trusted' && (
         <LongText>
           {t('certificate.fingerprint')} <code>{formatFingerprint(certificate.fingerprint)}</code>
         </LongText>
       )}
-      {shown === 'trusted' && certificate.technology === 'openpgp' && (
+      {dialogDecision === 'trusted' && certificate.technology === 'openpgp' && (
         <Checkbox
           label={t('decision.trusted.publicly')}
           description={t('decision.trusted.publiclyHint')}
           {...form.checkbox('publicly')}
         />
       )}
-      {shown === 'revoke' && (
+      {dialogDecision === 'revoke' && (
         <Select
-          label={t(`revocation.label${ofPartner}`)}
+          label={t(`revocation.label${keySuffix}`)}
           {...form.field('why')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />

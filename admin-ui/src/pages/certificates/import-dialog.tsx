@@ -102,7 +102,7 @@ interface PasswordPromptProps {
   onPassword(password: string): void;
 }
 
-function PasswordPrompt({ name, tried, busy, onPassword }: PasswordPromptProps) {
+function PasswordPrompt({ name, tried: failedPassword, busy, onPassword }: PasswordPromptProps) {
   const { t } = useTranslation();
   const form = useForm({ password: '' });
   const { password } = form.values;
@@ -111,7 +111,9 @@ function PasswordPrompt({ name, tried, busy, onPassword }: PasswordPromptProps) 
       <PasswordInput
         flex={1}
         label={t('import.password', { name })}
-        error={tried !== '' && tried === password && !busy ? t('import.wrongPassword') : null}
+        error={
+          failedPassword !== '' && failedPassword === password && !busy ? t('import.wrongPassword') : null
+        }
         {...form.field('password')}
         autoComplete="off"
         autoFocus
@@ -127,22 +129,22 @@ const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 
 function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
   const { t } = useTranslation();
-  const [over, setOver] = useState(false);
+  const [isDragOver, setDragOver] = useState(false);
   const drop = (event: DragEvent): void => {
     event.preventDefault();
-    setOver(false);
+    setDragOver(false);
     onFiles([...event.dataTransfer.files]);
   };
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: dropping is only an alternative to the button.
     <div
       className="sg-drop"
-      data-over={over}
+      data-over={isDragOver}
       onDragOver={(event) => {
         event.preventDefault();
-        setOver(true);
+        setDragOver(true);
       }}
-      onDragLeave={() => setOver(false)}
+      onDragLeave={() => setDragOver(false)}
       onDrop={drop}
     >
       <IconFileImport size={34} stroke={1.4} aria-hidden />
@@ -214,11 +216,11 @@ function useImport() {
     isPending: preview.isPending || record.isPending,
     reset: () => setFiles([]),
     choose(chosen: readonly File[]): void {
-      const fresh = chosen.map((file): ImportedFile => {
+      const newFiles = chosen.map((file): ImportedFile => {
         return { file, password: '', state: 'waiting', report: null, error: null };
       });
-      setFiles(fresh);
-      preview.mutate(fresh);
+      setFiles(newFiles);
+      preview.mutate(newFiles);
     },
     unlock: (entry: ImportedFile, password: string): void => preview.mutate([{ ...entry, password }]),
     record: (reason: string): void => record.mutate(reason),

@@ -26,14 +26,14 @@ interface PrivateFileDialogProps {
 }
 
 /** The state of the approval that this export may need. */
-function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
+function useApproval(keyIds: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
   const policy = useQuery({ ...approvalPolicyQuery, enabled: opened });
   const isRequired = policy.data?.demandedFor.includes('export-private-key') ?? false;
   const requests = useQuery({ ...approvalsQuery, enabled: opened && isRequired });
   if (!isRequired) return 'not-needed';
-  const own = requests.data?.filter((row) => row.isOwn && row.about.key === about) ?? [];
-  if (own.some(({ state }) => state === 'approved')) return 'approved';
-  return own.some(({ state }) => state === 'waiting') ? 'waiting' : 'to-ask';
+  const ownRequests = requests.data?.filter((row) => row.isOwn && row.about.key === keyIds) ?? [];
+  if (ownRequests.some(({ state }) => state === 'approved')) return 'approved';
+  return ownRequests.some(({ state }) => state === 'waiting') ? 'waiting' : 'to-ask';
 }
 
 export function PrivateFileDialog(props: PrivateFileDialogProps) {

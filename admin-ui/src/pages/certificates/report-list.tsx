@@ -54,9 +54,9 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
 
 type Details = NonNullable<ImportReport['entries'][number]['about']>;
 
-export function EntryDetails({ about }: { about: Details }) {
+export function EntryDetails({ about: details }: { about: Details }) {
   const { t } = useTranslation();
-  const { fingerprint, addresses, issuer, notBeforeMs, notAfterMs } = about;
+  const { fingerprint, addresses, issuer, notBeforeMs, notAfterMs } = details;
   return (
     <Text size="xs" className="sg-long" component="div">
       <div>{addresses.join(', ')}</div>

@@ -14,7 +14,7 @@ export function SigningRequest({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);
   const form = useForm({ typed: address });
-  const { typed } = form.values;
+  const { typed: enteredAddress } = form.values;
   const close = (): void => setStep(null);
   return (
     <>
@@ -25,12 +25,12 @@ export function SigningRequest({ address = '' }: { address?: string }) {
         title={t('requestFile.title')}
         explanation={t('requestFile.text')}
         action={t('requestFile.save')}
-        blocked={typed.trim() === ''}
+        blocked={enteredAddress.trim() === ''}
         onClose={close}
         onConfirm={async (reason) => {
-          const person = typed.trim();
-          const { pem } = await api.authorities.requestForPerson.mutate({ address: person, reason });
-          const fileName = `${person.replace(/[^\w.@+-]/g, '_')}.csr`;
+          const userAddress = enteredAddress.trim();
+          const { pem } = await api.authorities.requestForPerson.mutate({ address: userAddress, reason });
+          const fileName = `${userAddress.replace(/[^\w.@+-]/g, '_')}.csr`;
           saveFile({ fileName, mediaType: 'application/pkcs10', base64: btoa(pem) });
         }}
         success={t('requestFile.done')}

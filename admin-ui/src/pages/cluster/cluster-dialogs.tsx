@@ -128,9 +128,11 @@ function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDi
       onDone={onStarted}
     >
       <QueryResult query={plan}>
-        {({ steps, spare }) => (
+        {({ steps, spare: successor }) => (
           <>
-            <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
+            <StepList
+              steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare: successor }))}
+            />
             <BodyText>{t('cluster.replace.later')}</BodyText>
           </>
         )}
@@ -245,7 +247,7 @@ interface RemoveDialogProps {
   onClose(): void;
 }
 
-const VOTERS_OF_PAIR = 3; // Removing one of three voters can leave a voter and a standby.
+const VOTERS_BEFORE_PAIR = 3; // Removing one of three voters can leave a voter and a standby.
 
 /** Confirms the permanent removal of a member. The cluster carries it out whether or not the page stays open. */
 function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProps) {
@@ -256,11 +258,16 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   const isOnline = role !== 'witness' && (alive === true || isSelf);
   const drains = isOnline && !withoutDrain;
   const voters = members.filter(({ role }) => role === 'voter').length;
-  const mayBePair = role === 'voter' && voters === VOTERS_OF_PAIR;
+  const canShrinkToPair = role === 'voter' && voters === VOTERS_BEFORE_PAIR;
   const steps = stepsOf(member, { isOnline, drains, isExternal });
   const remove = async (reason: string): Promise<void> => {
-    const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
-    toast(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
+    const { leaves: isLeaving } = await api.cluster.takeOut.mutate({
+      member: node,
+      toPair,
+      withoutDrain,
+      reason,
+    });
+    toast(t(isLeaving ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
   };
   return (
     <ReasonDialog
@@ -274,7 +281,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
         {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
-        {mayBePair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
+        {canShrinkToPair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>
     </ReasonDialog>
   );

@@ -23,7 +23,7 @@ export function ClusterKeyCard() {
     refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
   });
   if (!data) return null;
-  const { home: store, move, gateways, missing, surplus } = data;
+  const { home: store, move, gateways, missing, surplus: staleTrust } = data;
   const hasTokens = store === 'token' || gateways.some(({ token }) => token !== null);
   return (
     <Card title={t('clusterKey.title')} gap="md">
@@ -38,35 +38,33 @@ export function ClusterKeyCard() {
       )}
       {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
       {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
-      {hasTokens && <Missing missing={missing} isFirst={store === 'software' && !move} />}
-      {surplus.map(({ gateway, sha256 }) => (
+      {hasTokens && <MissingSteps missing={missing} isFirst={store === 'software' && !move} />}
+      {staleTrust.map(({ gateway, sha256 }) => (
         <div key={`${gateway} ${sha256}`}>
           <BodyText>{t('clusterKey.surplus', { gateway })}</BodyText>
           <Command text={`sealgate hsm distrust ${sha256}`} />
         </div>
       ))}
-      {hasTokens && !move && <Move to={store === 'token' ? 'software' : 'token'} missing={missing} />}
+      {hasTokens && !move && (
+        <MoveKeyButton to={store === 'token' ? 'software' : 'token'} missing={missing} />
+      )}
     </Card>
   );
 }
 
-function Missing({ missing, isFirst }: { missing: MasterKeyStatus['missing']; isFirst: boolean }) {
+function MissingSteps({ missing, isFirst }: { missing: MasterKeyStatus['missing']; isFirst: boolean }) {
   const { t } = useTranslation();
   if (missing.length === 0) return null;
   return (
     <>
       <BodyText>{t(isFirst ? 'clusterKey.first' : 'clusterKey.missing')}</BodyText>
       <List type="ordered" size="sm" spacing="sm">
-        {missing.map(({ gateway, trust, lacks, givesKeyAway }) => (
+        {missing.map(({ gateway, trust, lacks, givesKeyAway: exposesKey }) => (
           <List.Item key={`${gateway} ${trust?.gateway}`}>
             {trust
               ? t('clusterKey.trust', { gateway, of: trust.gateway })
               : t(
-                  givesKeyAway
-                    ? 'clusterKey.givesKeyAway'
-                    : lacks
-                      ? 'clusterKey.lacks'
-                      : 'clusterKey.noToken',
+                  exposesKey ? 'clusterKey.givesKeyAway' : lacks ? 'clusterKey.lacks' : 'clusterKey.noToken',
                   { gateway, lacks },
                 )}
             {trust && <Command text={`sealgate hsm trust ${trust.key}`} />}
@@ -86,7 +84,13 @@ function Command({ text }: { text: string }) {
   );
 }
 
-function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKeyStatus['missing'] }) {
+function MoveKeyButton({
+  to,
+  missing,
+}: {
+  to: MasterKeyStatus['home'];
+  missing: MasterKeyStatus['missing'];
+}) {
   const { t } = useTranslation();
   const can = useCan();
   const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { AT } from '../../api/past.ts';
+import { VIEWED_AT } from '../../api/past.ts';
 import type { ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton } from '../../components/buttons.tsx';
@@ -22,7 +22,7 @@ const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
 
 export function ClusterPage() {
   const { t } = useTranslation();
-  if (AT === null) return <CurrentCluster />;
+  if (VIEWED_AT === null) return <CurrentCluster />;
   // The log does not record the gateways' past status, only where the cluster key was stored.
   return (
     <>
@@ -43,11 +43,11 @@ function CurrentCluster() {
       data?.departure || data?.replacement ? ACTIVE_POLL_MS : REFRESH_MS,
   });
   useCompletionToasts(query.data);
-  const isFollowed = dialog?.kind === 'follow';
-  const isOver = query.data?.replacement === null;
+  const isProgressOpen = dialog?.kind === 'follow';
+  const isReplacementOver = query.data?.replacement === null;
   useEffect(() => {
-    if (isFollowed && isOver) setDialog(null);
-  }, [isFollowed, isOver]);
+    if (isProgressOpen && isReplacementOver) setDialog(null);
+  }, [isProgressOpen, isReplacementOver]);
   const isMember = query.data !== undefined && query.data.mode !== 'single';
   return (
     <>
@@ -92,18 +92,18 @@ function Standalone({ onForm }: { onForm: (() => void) | null }) {
 /** Shows a toast when a removal or replacement finishes while the page is open. */
 function useCompletionToasts(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();
-  const before = useRef<ClusterStatus | undefined>(undefined);
+  const previousStatus = useRef<ClusterStatus | undefined>(undefined);
   useEffect(() => {
-    const last = before.current;
-    before.current = status;
+    const last = previousStatus.current;
+    previousStatus.current = status;
     if (!last || !status) return;
     const isGone = (node: string): boolean => !status.members.some((member) => member.node === node);
     const { replacement, departure } = last;
-    const isOver = replacement !== null && status.replacement === null && isGone(replacement.node);
+    const isReplacementOver = replacement !== null && status.replacement === null && isGone(replacement.node);
     // A witness is removed before its successor joins, so if none is left, the replacement was cancelled.
     const lacksWitness =
       replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
-    if (isOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
+    if (isReplacementOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
     else if (departure && isGone(departure.node)) toast(t('cluster.remove.done', { name: departure.name }));
   }, [status, t]);
 }

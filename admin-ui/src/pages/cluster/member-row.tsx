@@ -76,8 +76,8 @@ function describeLog({ role, position, behind }: ClusterMember, t: TFunction): s
 
 function describeEtcd({ engine }: ClusterMember, t: TFunction): string[] {
   if (engine === null) return [];
-  const { state, version, leader, answers } = engine;
-  if (!answers) return [t('cluster.engine.silent')];
+  const { state, version, leader, answers: isResponding } = engine;
+  if (!isResponding) return [t('cluster.engine.silent')];
   const facts = version === '' ? [] : [`etcd ${version}`];
   if (state !== 'voter') facts.push(t(`cluster.engine.${state}`));
   if (leader) facts.push(t('cluster.engine.leads'));

@@ -90,13 +90,13 @@ export function Members({ status, onOpen }: MembersProps) {
 function Recovery({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const { condition, external, writable, mayCallOff } = status;
+  const { condition, external, writable, mayCallOff: canCancelRecovery } = status;
   const isRecoverable = RECOVERABLE.includes(condition) || (external !== '' && !writable);
-  if (!can('cluster.recover') || !(isRecoverable || mayCallOff)) return null;
+  if (!can('cluster.recover') || !(isRecoverable || canCancelRecovery)) return null;
   return (
     <Group>
-      <SecondaryButton onClick={() => onOpen({ kind: mayCallOff ? 'call-off' : 'recover' })}>
-        {t(mayCallOff ? 'cluster.callOff.action' : 'cluster.recover.action')}
+      <SecondaryButton onClick={() => onOpen({ kind: canCancelRecovery ? 'call-off' : 'recover' })}>
+        {t(canCancelRecovery ? 'cluster.callOff.action' : 'cluster.recover.action')}
       </SecondaryButton>
     </Group>
   );
@@ -181,16 +181,16 @@ interface DepartureNoticeProps {
 /** A gateway is being drained: the progress or the reason for failure, and a button to cancel. */
 function DepartureNotice({ departure, canCancel }: DepartureNoticeProps) {
   const { t } = useTranslation();
-  const { node, name, aim: purpose, reason, givenUp } = departure;
+  const { node, name, aim: purpose, reason, givenUp: failure } = departure;
   const cancel = useAction(
     () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
     { invalidates: [['cluster']] },
   );
-  const isInProgress = givenUp === '';
+  const isInProgress = failure === '';
   const retryHint = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
   return (
     <Notice tone="warn" title={t(isInProgress ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
-      {isInProgress ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
+      {isInProgress ? <DrainProgress node={node} /> : <BodyText>{failure}</BodyText>}
       <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : retryHint)}</BodyText>
       <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
       <ErrorNotice error={cancel.error} />

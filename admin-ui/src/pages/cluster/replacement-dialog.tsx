@@ -24,22 +24,26 @@ interface ReplacementDialogProps {
 
 export function ReplacementDialog({ replacement, status, onClose }: ReplacementDialogProps) {
   const { t } = useTranslation();
-  const { name, node, reason, now, steps, spare, at } = replacement;
+  const { name, node, reason, now: progress, steps, spare: successor, at: activeStep } = replacement;
   const departure = status.departure?.node === node ? status.departure : null;
-  const other = departure === null && now.stage === 'remove' ? status.departure : null;
+  const otherDeparture = departure === null && progress.stage === 'remove' ? status.departure : null;
   const isStuck = departure !== null && departure.givenUp !== '';
   return (
     <Dialog opened onClose={onClose} title={t('cluster.replace.running', { name })} size="lg">
       <Stack>
         <StepTimeline
-          steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))}
-          active={at}
+          steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare: successor }))}
+          active={activeStep}
           doneLabel={t('cluster.replace.stepDone')}
-          detailOf={(index) => (index === at ? stageText(now, name, t) : null)}
+          detailOf={(index) => (index === activeStep ? stageText(progress, name, t) : null)}
         />
-        {now.stage === 'token' && <JoinStep key={now.joins} joins={now.joins} reason={reason} />}
+        {progress.stage === 'token' && (
+          <JoinStep key={progress.joins} joins={progress.joins} reason={reason} />
+        )}
         {departure && !isStuck && <DrainProgress node={node} />}
-        {other?.givenUp === '' && <BodyText>{t('cluster.drain.before', { name: other.name })}</BodyText>}
+        {otherDeparture?.givenUp === '' && (
+          <BodyText>{t('cluster.drain.before', { name: otherDeparture.name })}</BodyText>
+        )}
         {isStuck && <ResumeReplacement replacement={replacement} why={departure.givenUp} />}
         <Hint>{t('cluster.replace.later')}</Hint>
         <Group justify="flex-end">
@@ -51,10 +55,10 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
 }
 
 /** Creates a join token for the new machine on request. A token is shown only once, so another can be created. */
-function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
+function JoinStep({ joins: joiningRole, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
-  const createToken = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
-  if (createToken.data) return <JoinToken token={createToken.data} isWitness={joins === 'witness'} />;
+  const createToken = useAction(() => api.cluster.token.mutate({ role: joiningRole, reason }));
+  if (createToken.data) return <JoinToken token={createToken.data} isWitness={joiningRole === 'witness'} />;
   return (
     <Stack gap="xs" align="flex-start">
       <BodyText>{t('cluster.token.text')}</BodyText>
@@ -93,14 +97,14 @@ interface ReplacementNoticeProps {
 
 /** The progress of a replacement, with buttons to continue or cancel it. */
 export function ReplacementNotice({
-  replacement: { name, now, reason },
+  replacement: { name, now: progress, reason },
   onResume,
   onEnd,
 }: ReplacementNoticeProps) {
   const { t } = useTranslation();
   return (
-    <Notice tone={now.stage === 'done' ? 'good' : 'calm'} title={t('cluster.replace.running', { name })}>
-      <BodyText>{stageText(now, name, t)}</BodyText>
+    <Notice tone={progress.stage === 'done' ? 'good' : 'calm'} title={t('cluster.replace.running', { name })}>
+      <BodyText>{stageText(progress, name, t)}</BodyText>
       <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
       <Group mt="xs" gap="xs">
         {onResume !== null && (
@@ -119,21 +123,21 @@ export function ReplacementNotice({
 }
 
 /** `name` is the member being replaced. */
-function stageText(now: ReplacementStage, name: string, t: TFunction): string {
-  switch (now.stage) {
+function stageText(progress: ReplacementStage, name: string, t: TFunction): string {
+  switch (progress.stage) {
     case 'token':
-      return t(`cluster.replace.now.${now.joins}`);
+      return t(`cluster.replace.now.${progress.joins}`);
     case 'starts':
-      return t('cluster.replace.now.starts', { name: now.name });
+      return t('cluster.replace.now.starts', { name: progress.name });
     case 'catches-up':
-      return now.behind === null
-        ? t('cluster.replace.now.catchesUp', { name: now.name })
-        : t('cluster.replace.now.behind', { name: now.name, count: now.behind });
+      return progress.behind === null
+        ? t('cluster.replace.now.catchesUp', { name: progress.name })
+        : t('cluster.replace.now.behind', { name: progress.name, count: progress.behind });
     case 'remove':
       return t('cluster.replace.now.remove', { name });
     case 'votes':
-      if (now.waitsFor !== '') return now.waitsFor;
-      return t('cluster.replace.now.votes', { there: now.there, count: now.count });
+      if (progress.waitsFor !== '') return progress.waitsFor;
+      return t('cluster.replace.now.votes', { there: progress.there, count: progress.count });
     case 'done':
       return t('cluster.replace.done', { name });
   }

@@ -56,7 +56,7 @@ export function UpgradeCard() {
   );
 }
 
-function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { status: UpgradeStatus }) {
+function Versions({ status: { gateways, witnesses, upgrade, leftOut: skipped } }: { status: UpgradeStatus }) {
   const { t } = useTranslation();
   const versions = [...new Set(gateways.map(({ version }) => version))];
   const namesOf = (of: string): string =>
@@ -75,7 +75,7 @@ function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { statu
             witnesses.map((name) => t('upgrade.witness', { name, version: upgrade.version })).join(' ')}
         </Hint>
       )}
-      {leftOut.map((name) => (
+      {skipped.map((name) => (
         <Notice key={name} tone="warn">
           {t('upgrade.leftOut', { name })}
         </Notice>
@@ -86,7 +86,7 @@ function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { statu
 
 function Progress({ upgrade }: { upgrade: UpgradeRow }) {
   const { t } = useTranslation();
-  const { version, state, gateways, done, step, byHand, detail, reason } = upgrade;
+  const { version, state, gateways, done, step, byHand: isManual, detail, reason } = upgrade;
   const facts = { version, name: gateways[done], step: t(`upgrade.step.${step}`) };
   const detailOf = (index: number): string => {
     if (index !== done) return t(index < done ? 'upgrade.upgraded' : 'upgrade.later', { version });
@@ -101,7 +101,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
       ) : (
         <BodyText>{t('upgrade.running', { version })}</BodyText>
       )}
-      {state === 'running' && step === 'install' && byHand && detail === '' && (
+      {state === 'running' && step === 'install' && isManual && detail === '' && (
         <Notice tone="warn" title={t('upgrade.installNow', facts)}>
           {t('upgrade.thenGoesOn')}
         </Notice>
@@ -124,12 +124,12 @@ const usePlan = (version: string | undefined) =>
 /** Shows the plan for an upgrade and starts it. */
 function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState<string | null>(null);
-  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [versionInput, setVersionInput] = useState<string | null>(null);
+  const [debounced] = useDebouncedValue(versionInput, DEBOUNCE_MS);
   const newest = usePlan(undefined);
   const plan = usePlan(debounced?.trim() || undefined);
-  const version = typed?.trim() ?? newest.data?.version ?? '';
-  const offers = newest.data?.offers.join(', ');
+  const version = versionInput?.trim() ?? newest.data?.version ?? '';
+  const availableVersions = newest.data?.offers.join(', ');
   const { data } = plan;
   const isPossible =
     version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
@@ -143,9 +143,12 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
     >
       <TextField
         label={t('upgrade.version')}
-        description={newest.data && (offers ? t('upgrade.offers', { offers }) : t('upgrade.noOffer'))}
-        value={typed ?? version}
-        onChange={setTyped}
+        description={
+          newest.data &&
+          (availableVersions ? t('upgrade.offers', { offers: availableVersions }) : t('upgrade.noOffer'))
+        }
+        value={versionInput ?? version}
+        onChange={setVersionInput}
         autoComplete="off"
         required
       />
@@ -154,20 +157,20 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: UpgradePlan }) {
+function Plan({ plan: { version, turns: gatewayPlans, witnesses, obstacles } }: { plan: UpgradePlan }) {
   const { t } = useTranslation();
-  const steps = turns.map(({ name, drain, byHand, pausesChanges }) =>
+  const steps = gatewayPlans.map(({ name, drain, byHand: isManual, pausesChanges }) =>
     [
       t(`upgrade.drain.${drain}`, { name }),
-      t(byHand ? 'upgrade.byHand' : 'upgrade.installs', { version }),
+      t(isManual ? 'upgrade.byHand' : 'upgrade.installs', { version }),
       ...(pausesChanges ? [t('upgrade.pausesChanges')] : []),
     ].join(' '),
   );
-  const after = witnesses.map((name) => t('upgrade.witness', { name, version }));
+  const witnessSteps = witnesses.map((name) => t('upgrade.witness', { name, version }));
   return (
     <>
-      {version !== '' && turns.length > 0 && <StepList steps={[...steps, ...after]} />}
-      {turns.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
+      {version !== '' && gatewayPlans.length > 0 && <StepList steps={[...steps, ...witnessSteps]} />}
+      {gatewayPlans.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
       {obstacles.length > 0 && (
         <Notice tone="warn" title={t('upgrade.obstacles')}>
           <StepList steps={obstacles} />

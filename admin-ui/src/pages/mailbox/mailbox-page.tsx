@@ -24,15 +24,15 @@ export function MailboxPage() {
   const { t } = useTranslation();
   const can = useCan();
   const port = useInsidePort();
-  const [chosen, setChosen] = useState<string | null>(null);
+  const [selected, setSelected] = useState<string | null>(null);
   const query = useQuery({
     queryKey: ['mailbox'],
     queryFn: () => api.mailbox.list.query(),
     refetchInterval: REFRESH_MS,
   });
   const clear = useAction(() => api.mailbox.clear.mutate(), { onSuccess: () => query.refetch() });
-  const shown = query.data ?? [];
-  const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
+  const messages = query.data ?? [];
+  const id = messages.find((row) => row.id === selected)?.id ?? messages[0]?.id ?? null;
   const clearButton = can('mailbox.clear') && (
     <RowButton {...actionProps(clear)}>{t('mailbox.clear')}</RowButton>
   );
@@ -67,7 +67,7 @@ export function MailboxPage() {
                         key={row.id}
                         row={row}
                         chosen={row.id === id}
-                        onChoose={() => setChosen(row.id)}
+                        onChoose={() => setSelected(row.id)}
                       />
                     )}
                   />
@@ -82,14 +82,22 @@ export function MailboxPage() {
   );
 }
 
-function MailboxItem({ row, chosen, onChoose }: { row: MailboxRow; chosen: boolean; onChoose(): void }) {
+function MailboxItem({
+  row,
+  chosen: selected,
+  onChoose,
+}: {
+  row: MailboxRow;
+  chosen: boolean;
+  onChoose(): void;
+}) {
   const { t } = useTranslation();
   return (
     <button
       type="button"
       className="sg-row-button"
-      data-chosen={chosen}
-      aria-pressed={chosen}
+      data-chosen={selected}
+      aria-pressed={selected}
       onClick={onChoose}
     >
       <Stack gap={2}>

@@ -41,7 +41,7 @@ export function MessageView({ id }: { id: string }) {
               {mail.statusHeader}
             </Notice>
           )}
-          <ReadingView reading={mail.reading} byPartner={mail.answerable} />
+          <RecipientPreview reading={mail.reading} byPartner={mail.answerable} />
           {mail.answerable && can('mailbox.answerEncrypted') && (
             <Group>
               <Button leftSection={<IconLockCheck size={18} aria-hidden />} {...actionProps(reply)}>
@@ -62,46 +62,56 @@ export function MessageView({ id }: { id: string }) {
   );
 }
 
-type Reading = MailboxMail['reading'];
+type RecipientView = MailboxMail['reading'];
 
-const ENCRYPTION: Record<Reading['encryption'], Tone> = {
+const ENCRYPTION: Record<RecipientView['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'calm',
   none: 'none',
 };
 
 /** The message as its recipient sees it: its text and how it was protected. */
-function ReadingView({ reading, byPartner }: { reading: Reading; byPartner: boolean }) {
+function RecipientPreview({
+  reading: recipientView,
+  byPartner: isExternalRecipient,
+}: {
+  reading: RecipientView;
+  byPartner: boolean;
+}) {
   const { t } = useTranslation();
-  const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
+  const isProtected = recipientView.encryption !== 'none' || recipientView.signature !== 'none';
   return (
     <Stack gap="xs">
-      <RowTitle>{t(byPartner ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
+      <RowTitle>{t(isExternalRecipient ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
       <Paper withBorder radius="md" p="md" className="sg-letter">
         <Stack gap="sm">
           {isProtected && (
             <Stack gap={4}>
-              <StatusBadge tone={ENCRYPTION[reading.encryption]}>
-                {t(`verdict.encryption.${reading.encryption}`)}
+              <StatusBadge tone={ENCRYPTION[recipientView.encryption]}>
+                {t(`verdict.encryption.${recipientView.encryption}`)}
               </StatusBadge>
-              {reading.encryption !== 'not-opened' && (
-                <StatusBadge tone={SIGNATURE_TONES[reading.signature]}>
-                  {t(`verdict.signature.${reading.signature}`)}
+              {recipientView.encryption !== 'not-opened' && (
+                <StatusBadge tone={SIGNATURE_TONES[recipientView.signature]}>
+                  {t(`verdict.signature.${recipientView.signature}`)}
                 </StatusBadge>
               )}
-              {reading.problem !== null && <BodyText>{t(`verdict.problem.${reading.problem}`)}</BodyText>}
-              {reading.signerAddress !== '' && (
+              {recipientView.problem !== null && (
+                <BodyText>{t(`verdict.problem.${recipientView.problem}`)}</BodyText>
+              )}
+              {recipientView.signerAddress !== '' && (
                 <LongText>
-                  {t('mailbox.reading.signer', { address: reading.signerAddress })}
-                  {reading.signerIssuer !== '' &&
-                    ` ${t('mailbox.reading.issuer', { issuer: reading.signerIssuer })}`}
+                  {t('mailbox.reading.signer', { address: recipientView.signerAddress })}
+                  {recipientView.signerIssuer !== '' &&
+                    ` ${t('mailbox.reading.issuer', { issuer: recipientView.signerIssuer })}`}
                 </LongText>
               )}
-              {reading.algorithms.length > 0 && <Caption long>{reading.algorithms.join(' · ')}</Caption>}
+              {recipientView.algorithms.length > 0 && (
+                <Caption long>{recipientView.algorithms.join(' · ')}</Caption>
+              )}
             </Stack>
           )}
           <Text className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
-            {textOf(reading, t)}
+            {textOf(recipientView, t)}
           </Text>
         </Stack>
       </Paper>
@@ -109,9 +119,9 @@ function ReadingView({ reading, byPartner }: { reading: Reading; byPartner: bool
   );
 }
 
-function textOf(reading: Reading, t: (key: string) => string): string {
-  if (reading.encryption === 'not-opened') return t('mailbox.reading.closed');
-  return reading.text.trim() === '' ? t('mailbox.reading.none') : reading.text.trim();
+function textOf(recipientView: RecipientView, t: (key: string) => string): string {
+  if (recipientView.encryption === 'not-opened') return t('mailbox.reading.closed');
+  return recipientView.text.trim() === '' ? t('mailbox.reading.none') : recipientView.text.trim();
 }
 
 /** The badge tone for each kind of protection. */

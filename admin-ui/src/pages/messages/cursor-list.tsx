@@ -53,8 +53,8 @@ export function useCursorPages<Page extends List<unknown>>(
 
 export type CursorPages<Row> = ReturnType<typeof useCursorPages<List<Row>>>['pages'];
 
-const gapsOf = ({ silent, partial }: Gaps, t: TFunction): (readonly [string, string])[] => [
-  ...silent.map((name) => [t('mails.silent.title', { name }), t('mails.silent.untilTakeover')] as const),
+const gapsOf = ({ silent: unreachable, partial }: Gaps, t: TFunction): (readonly [string, string])[] => [
+  ...unreachable.map((name) => [t('mails.silent.title', { name }), t('mails.silent.untilTakeover')] as const),
   ...partial.map((name) => [t('mails.partial.title', { name }), t('mails.partial.text')] as const),
 ];
 

@@ -4,7 +4,7 @@ import { Group, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { TextField } from '../../components/fields.tsx';
 
-const LEFT_AS = [
+const SENT_AS = [
   'smime',
   'openpgp',
   'pdf',
@@ -27,14 +27,14 @@ export interface MessageFilters {
 }
 
 /** Converts the filters to the API's parameters. */
-export function toQueryFilters({ left, since, until, ...texts }: MessageFilters) {
+export function toQueryFilters({ left: sentAs, since, until, ...texts }: MessageFilters) {
   const moment = (text: string | undefined): number | undefined => {
     const atMs = text ? new Date(text).getTime() : Number.NaN;
     return Number.isNaN(atMs) ? undefined : atMs;
   };
   return {
     ...texts,
-    left: LEFT_AS.find((value) => value === left),
+    left: SENT_AS.find((value) => value === sentAs),
     sinceMs: moment(since),
     untilMs: moment(until),
   };
@@ -75,10 +75,10 @@ export function MessageFilterFields({ filters, change }: MessageFilterFieldsProp
         flex="1 1 180px"
         label={t('mailFilter.left')}
         value={filters.left ?? ''}
-        onChange={(left) => change({ left: left ?? '' })}
+        onChange={(sentAs) => change({ left: sentAs ?? '' })}
         data={[
           { value: '', label: t('mails.every') },
-          ...LEFT_AS.map((value) => ({ value: value, label: t(`mailFilter.leftAs.${value}`) })),
+          ...SENT_AS.map((value) => ({ value: value, label: t(`mailFilter.leftAs.${value}`) })),
         ]}
       />
       {time('since')}

@@ -19,7 +19,7 @@ import { BodyText, Fact, Hint, ItemTitle, StatusBadge } from '../../components/t
 import { useAction } from '../../components/use-action.ts';
 import { resultText } from '../../locale/reasons.ts';
 import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
-import { describeGateway, SilentNotice, STATE_TONES } from './message-row.tsx';
+import { describeGateway, STATE_TONES, UnreachableNotice } from './message-row.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
 import { StageProgress, TimelineCard } from './timeline-card.tsx';
@@ -44,9 +44,9 @@ export function MessagePage() {
     <>
       <PageHeader title={t('mail.title')} lead={<TextLink to="/mails">← {t('mail.back')}</TextLink>} />
       <QueryResult query={query}>
-        {({ mail, silent }) => (
+        {({ mail, silent: unreachable }) => (
           <Stack gap="lg">
-            <SilentNotice silent={silent} />
+            <UnreachableNotice silent={unreachable} />
             {mail === null ? (
               <EmptyList icon={IconMailOff} topic="mail.unknown" />
             ) : (
@@ -85,7 +85,7 @@ function TraceView({ mail }: { mail: MessageTrace }) {
           {mail.reports.map((report) => (
             <Surface
               key={report.queueId}
-              title={t(isAnnouncement(report, mail) ? 'mail.announcement' : 'mail.report', {
+              title={t(isWebmailNotification(report, mail) ? 'mail.announcement' : 'mail.report', {
                 to: report.recipients.join(', '),
               })}
             >
@@ -112,7 +112,7 @@ function TraceView({ mail }: { mail: MessageTrace }) {
 }
 
 /** Whether a report is the notification that tells a recipient about a new webmail message. */
-const isAnnouncement = (
+const isWebmailNotification = (
   { recipients }: MessageTrace['reports'][number],
   { decision }: MessageTrace,
 ): boolean =>
@@ -163,7 +163,7 @@ function Facts({ mail }: { mail: MessageTrace }) {
 function ReplayCard({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { spoolId, looks } = mail;
+  const { spoolId, looks: pastReplays } = mail;
   const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
     invalidates: [['mail', spoolId]],
   });
@@ -173,43 +173,45 @@ function ReplayCard({ mail }: { mail: MessageTrace }) {
       <BodyText>{t('replay.lead')}</BodyText>
       <ActionButton action={replay}>{t('replay.action')}</ActionButton>
       <Stack gap="md" aria-live="polite">
-        {replay.data && <Replayed replay={replay.data} />}
+        {replay.data && <ReplayResult replay={replay.data} />}
       </Stack>
-      {looks.map(({ atMs, by }) => (
+      {pastReplays.map(({ atMs, by }) => (
         <Hint key={`${atMs} ${by}`}>{t('replay.look', { time: formatDateTime(atMs), by })}</Hint>
       ))}
     </Card>
   );
 }
 
-function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay }) {
+function ReplayResult({ replay: { recipients, missing, silent: unreachable } }: { replay: Replay }) {
   const { t } = useTranslation();
   return (
     <>
-      {recipients.map((one) => (
-        <Stack key={one.recipient} gap="xs">
+      {recipients.map((result) => (
+        <Stack key={result.recipient} gap="xs">
           <Group gap="sm" justify="space-between">
-            <ItemTitle>{one.recipient}</ItemTitle>
-            <StatusBadge tone={one.differences.length === 0 ? 'good' : 'bad'}>
-              {t(one.differences.length === 0 ? 'replay.same' : 'replay.differs')}
+            <ItemTitle>{result.recipient}</ItemTitle>
+            <StatusBadge tone={result.differences.length === 0 ? 'good' : 'bad'}>
+              {t(result.differences.length === 0 ? 'replay.same' : 'replay.differs')}
             </StatusBadge>
           </Group>
-          <BodyText>{resultText(one, t)}</BodyText>
-          {one.differences.map(({ what, before, now }) => (
+          <BodyText>{resultText(result, t)}</BodyText>
+          {result.differences.map(({ what, before, now }) => (
             <Notice key={`${what} ${now}`} tone="bad" title={t(`replay.what.${what}`)}>
               <BodyText>{t('replay.before', { value: before })}</BodyText>
               <BodyText>{t('replay.now', { value: now })}</BodyText>
             </Notice>
           ))}
           <EvaluatedRules
-            rules={one.asked.map((evaluated) => ({ ...evaluated, matched: evaluated.holds, why: '' }))}
+            rules={result.asked.map((evaluated) => ({ ...evaluated, matched: evaluated.holds, why: '' }))}
           />
         </Stack>
       ))}
       {missing.length > 0 && (
         <Notice tone="warn" title={t('replay.missing', { recipients: missing.join(', ') })} />
       )}
-      {silent.length > 0 && <Notice tone="warn" title={t('replay.silent', { names: silent.join(', ') })} />}
+      {unreachable.length > 0 && (
+        <Notice tone="warn" title={t('replay.silent', { names: unreachable.join(', ') })} />
+      )}
     </>
   );
 }

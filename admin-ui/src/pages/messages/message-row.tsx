@@ -71,16 +71,16 @@ export function describeManualAction(
   return t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act, name, reason });
 }
 
-interface SilentNoticeProps {
+interface UnreachableNoticeProps {
   /** If a gateway is listed twice, the last entry wins. */
   readonly silent: MessagePage['silent'];
   readonly isOldestFirst?: boolean;
 }
 
 /** Lists the gateways that did not respond, and says whether their messages are shown from a copy. */
-export function SilentNotice({ silent, isOldestFirst }: SilentNoticeProps) {
+export function UnreachableNotice({ silent: unreachable, isOldestFirst }: UnreachableNoticeProps) {
   const { t } = useTranslation();
-  return [...new Map(silent.map(({ name, hasCopy }) => [name, hasCopy]))].map(([name, hasCopy]) => (
+  return [...new Map(unreachable.map(({ name, hasCopy }) => [name, hasCopy]))].map(([name, hasCopy]) => (
     <Notice key={name} tone="warn" title={t('mails.silent.title', { name })}>
       {t(hasCopy ? 'mails.silent.copy' : 'mails.silent.missing')}
       {isOldestFirst && ` ${t('mails.silent.earlier')}`}

@@ -20,7 +20,7 @@ import { MoreButton, Pager } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
 import { MessageFilterFields, type MessageFilters, toQueryFilters } from './message-filters.tsx';
-import { describeProtection, MessageItem, messageColumns, SilentNotice } from './message-row.tsx';
+import { describeProtection, MessageItem, messageColumns, UnreachableNotice } from './message-row.tsx';
 
 const DEBOUNCE_MS = 250;
 const REFRESH_MS = 10_000;
@@ -45,9 +45,9 @@ export function MessagesPage() {
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const { search: words = '', state: _, order: urlOrder, ...urlFilters } = search;
-  const [typed, setTyped] = useState({ words, filters: urlFilters as MessageFilters });
+  const [criteria, setCriteria] = useState({ words, filters: urlFilters as MessageFilters });
   const [isOpen, setOpen] = useState(Object.keys(urlFilters).length > 0);
-  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(criteria, DEBOUNCE_MS);
   useEffect(() => {
     const filters = Object.entries(debounced.filters).filter(([, text]) => text !== '');
     void navigate({
@@ -109,8 +109,8 @@ export function MessagesPage() {
           <SearchField
             flex="4 1 260px"
             placeholder={t('mails.placeholder')}
-            value={typed.words}
-            onChange={(next) => setTyped({ ...typed, words: next })}
+            value={criteria.words}
+            onChange={(next) => setCriteria({ ...criteria, words: next })}
           />
           <SortSelect
             columns={columns}
@@ -125,8 +125,8 @@ export function MessagesPage() {
         </Group>
         {isOpen && (
           <MessageFilterFields
-            filters={typed.filters}
-            change={(changes) => setTyped({ ...typed, filters: { ...typed.filters, ...changes } })}
+            filters={criteria.filters}
+            change={(changes) => setCriteria({ ...criteria, filters: { ...criteria.filters, ...changes } })}
           />
         )}
         <div className="sg-scroll-x">
@@ -140,8 +140,8 @@ export function MessagesPage() {
           />
         </div>
         <ErrorNotice error={query.error} />
-        <SilentNotice
-          silent={query.data?.pages.flatMap(({ silent }) => silent) ?? []}
+        <UnreachableNotice
+          silent={query.data?.pages.flatMap(({ silent: unreachable }) => unreachable) ?? []}
           isOldestFirst={order === 'atMs'}
         />
         {isSorted && query.hasNextPage && (

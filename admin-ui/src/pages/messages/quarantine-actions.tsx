@@ -59,7 +59,7 @@ export function QuarantineActions({ mails, onDone }: { mails: readonly Quarantin
     for (const [problem, { length }] of Map.groupBy(problems, (one) => one))
       toast(length > 1 ? `${t('queue.count', { count: length })}: ${problem}` : problem, 'warn');
   };
-  const shown = action ?? 'release';
+  const dialogAction = action ?? 'release';
   return (
     <Group gap="sm">
       {actions.map((one) => (
@@ -75,12 +75,12 @@ export function QuarantineActions({ mails, onDone }: { mails: readonly Quarantin
       ))}
       <ReasonDialog
         opened={action !== null}
-        title={t(`held.${shown}.action`)}
+        title={t(`held.${dialogAction}.action`)}
         explanation={[
           mails.length > 1 ? t('held.many', { count: mails.length }) : '',
-          t(`held.${shown}.text`, { rule: rules.join(', ') }),
+          t(`held.${dialogAction}.text`, { rule: rules.join(', ') }),
         ].join(' ')}
-        dangerous={shown === 'drop'}
+        dangerous={dialogAction === 'drop'}
         onClose={() => {
           setAction(null);
           form.setValues({ text: '' });
@@ -89,7 +89,7 @@ export function QuarantineActions({ mails, onDone }: { mails: readonly Quarantin
         invalidates={[['mail'], ['held']]}
         {...(onDone && { onDone })}
       >
-        {shown === 'sendBack' && (
+        {dialogAction === 'sendBack' && (
           <TextInput
             label={t('held.sendBack.label')}
             description={t('held.sendBack.help')}

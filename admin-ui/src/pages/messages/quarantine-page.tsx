@@ -40,7 +40,7 @@ export function QuarantinePage() {
   const can = useCan();
   const form = useForm(NO_FILTERS);
   const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
-  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const [selectedIds, setSelectedIds] = useState<ReadonlySet<string>>(new Set());
   const { kind, age, order, ...texts } = filters;
   const { query, pages } = useCursorPages(['held', filters], (page) =>
     api.queue.heldEverywhere.query({
@@ -55,10 +55,10 @@ export function QuarantinePage() {
     ...messageColumns(t, 'heldAtMs'),
     { label: t('held.why'), value: (row) => row.rule ?? row.reason, order: 'reason' },
   ];
-  const mark = (ids: readonly string[], isMarked: boolean): void => {
-    const next = new Set(chosen);
-    for (const id of ids) isMarked ? next.add(id) : next.delete(id);
-    setChosen(next);
+  const setSelected = (ids: readonly string[], isSelected: boolean): void => {
+    const next = new Set(selectedIds);
+    for (const id of ids) isSelected ? next.add(id) : next.delete(id);
+    setSelectedIds(next);
   };
   return (
     <>
@@ -68,24 +68,24 @@ export function QuarantinePage() {
         <QueryResult query={query}>
           {(list) => {
             // Actions apply only to visible rows.
-            const marked = list.rows.filter(({ holdId }) => chosen.has(holdId));
+            const selectedRows = list.rows.filter(({ holdId }) => selectedIds.has(holdId));
             return (
               <Stack gap="md">
                 <GapNotices list={list} />
                 {list.rows.length > 0 && can('queue.actOnHeld') && (
                   <Group gap="md">
                     <Checkbox
-                      label={t('held.all', { count: marked.length, total: list.total })}
-                      checked={marked.length === list.rows.length}
-                      indeterminate={marked.length > 0 && marked.length < list.rows.length}
+                      label={t('held.all', { count: selectedRows.length, total: list.total })}
+                      checked={selectedRows.length === list.rows.length}
+                      indeterminate={selectedRows.length > 0 && selectedRows.length < list.rows.length}
                       onChange={(event) =>
-                        mark(
+                        setSelected(
                           list.rows.map(({ holdId }) => holdId),
                           event.currentTarget.checked,
                         )
                       }
                     />
-                    <QuarantineActions mails={marked} onDone={() => setChosen(new Set())} />
+                    <QuarantineActions mails={selectedRows} onDone={() => setSelectedIds(new Set())} />
                   </Group>
                 )}
                 <Surface flush>
@@ -96,8 +96,12 @@ export function QuarantinePage() {
                       <QuarantineItem
                         key={row.holdId}
                         row={row}
-                        isMarked={chosen.has(row.holdId)}
-                        mark={can('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
+                        isMarked={selectedIds.has(row.holdId)}
+                        mark={
+                          can('queue.actOnHeld')
+                            ? (isSelected) => setSelected([row.holdId], isSelected)
+                            : null
+                        }
                       />
                     )}
                   />
@@ -166,21 +170,21 @@ interface QuarantineItemProps {
   readonly row: QuarantineRow;
   readonly isMarked: boolean;
   /** Null if the operator may not act on messages. */
-  readonly mark: ((isMarked: boolean) => void) | null;
+  readonly mark: ((isSelected: boolean) => void) | null;
 }
 
-function QuarantineItem({ row, isMarked, mark }: QuarantineItemProps) {
+function QuarantineItem({ row, isMarked: isSelected, mark: setSelected }: QuarantineItemProps) {
   const { t } = useTranslation();
   const [first = ''] = row.recipients;
   const why =
     row.rule === null ? t(`failure.${row.reason}`, row.reason) : t('held.byRule', { rule: row.rule });
   return (
     <div className="sg-held-line">
-      {mark && (
+      {setSelected && (
         <Checkbox
           aria-label={t('held.choose', { sender: row.sender || t('mails.nullSender'), recipient: first })}
-          checked={isMarked}
-          onChange={(event) => mark(event.currentTarget.checked)}
+          checked={isSelected}
+          onChange={(event) => setSelected(event.currentTarget.checked)}
         />
       )}
       <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">

@@ -32,7 +32,7 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
     else await (action === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
     toast(t(`queued.${action}.done`));
   };
-  const shown = action ?? 'stop';
+  const dialogAction = action ?? 'stop';
   return (
     <Group gap="xs" mt="xs">
       {last !== undefined && (
@@ -47,13 +47,13 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
       <RowButton onClick={() => setAction('remove')}>{t('queued.remove.action')}</RowButton>
       <ReasonDialog
         opened={action !== null}
-        {...dialogTexts(t, `queued.${shown}`)}
-        dangerous={shown !== 'stop'}
+        {...dialogTexts(t, `queued.${dialogAction}`)}
+        dangerous={dialogAction !== 'stop'}
         onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[['mail'], ['queue']]}
       >
-        {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
+        {dialogAction === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );

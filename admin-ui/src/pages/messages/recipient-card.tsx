@@ -25,7 +25,7 @@ import { reasonText } from '../../locale/reasons.ts';
 import { describeManualAction } from './message-row.tsx';
 import { QueuedActions } from './queued-actions.tsx';
 
-const END_TONES: Record<RecipientTrace['end'], Tone> = {
+const OUTCOME_TONES: Record<RecipientTrace['end'], Tone> = {
   delivered: 'good',
   deleted: 'none',
   hold: 'warn',
@@ -42,11 +42,11 @@ const ATTEMPT_TONES: Record<CopyTrace['attempts'][number]['outcome'], Tone> = {
 
 function OutcomeBadge({ trace }: { trace: RecipientTrace }) {
   const { t } = useTranslation();
-  const isGone =
+  const isDeleted =
     trace.acts.some(({ act }) => act === 'dropped') ||
     (trace.copies.length > 0 && trace.copies.every((copy) => copy.attempts.at(-1)?.outcome === 'deleted'));
-  if (isGone) return <StatusBadge tone="none">{t('mailAct.dropped')}</StatusBadge>;
-  return <StatusBadge tone={END_TONES[trace.end]}>{t(`end.${trace.end}`)}</StatusBadge>;
+  if (isDeleted) return <StatusBadge tone="none">{t('mailAct.dropped')}</StatusBadge>;
+  return <StatusBadge tone={OUTCOME_TONES[trace.end]}>{t(`end.${trace.end}`)}</StatusBadge>;
 }
 
 interface RecipientCardProps {
@@ -55,11 +55,11 @@ interface RecipientCardProps {
   readonly answer: MessageTrace['answers'][number] | undefined;
 }
 
-export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
+export function RecipientCard({ spoolId, trace, answer: summary }: RecipientCardProps) {
   const { t } = useTranslation();
   return (
     <Card title={trace.recipient} aside={<OutcomeBadge trace={trace} />}>
-      {answer && <Summary answer={answer} recipient={trace.recipient} />}
+      {summary && <Summary answer={summary} recipient={trace.recipient} />}
       <div>
         <RowTitle>{t('mail.why')}</RowTitle>
         <List size="sm" type="ordered" spacing={2}>
@@ -121,29 +121,29 @@ function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }
   );
 }
 
-type Answer = MessageTrace['answers'][number];
+type ProtectionSummary = MessageTrace['answers'][number];
 
 /** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
-function Summary({ answer, recipient }: { answer: Answer; recipient: string }) {
+function Summary({ answer: summary, recipient }: { answer: ProtectionSummary; recipient: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const methods =
-    answer.kind === 'not-possible' ? answer.missing : answer.kind === 'encrypted' ? [answer.method] : [];
-  const sentence = t(answer.rule === '' ? `answer.${answer.kind}-no-rule` : `answer.${answer.kind}`, {
-    defaultValue: t(`answer.${answer.kind}`),
-    rule: answer.rule,
+    summary.kind === 'not-possible' ? summary.missing : summary.kind === 'encrypted' ? [summary.method] : [];
+  const sentence = t(summary.rule === '' ? `answer.${summary.kind}-no-rule` : `answer.${summary.kind}`, {
+    defaultValue: t(`answer.${summary.kind}`),
+    rule: summary.rule,
     recipient,
     methods: methods.map((method) => t(`technology.${method}`, method)).join(', '),
-    why: 'why' in answer ? t(`failure.${answer.why}`, answer.why) : '',
+    why: 'why' in summary ? t(`failure.${summary.why}`, summary.why) : '',
   });
   const isAboutKeys =
-    answer.kind === 'not-possible' || ('why' in answer && answer.why.startsWith('recipient-key-missing'));
+    summary.kind === 'not-possible' || ('why' in summary && summary.why.startsWith('recipient-key-missing'));
   return (
     <div>
       <ItemTitle>{sentence}</ItemTitle>
       <Group gap="md">
-        {answer.rule !== '' && can('policy.state') && (
-          <TextLink size="sm" to="/rules" hash={`rule:${answer.rule}`}>
+        {summary.rule !== '' && can('policy.state') && (
+          <TextLink size="sm" to="/rules" hash={`rule:${summary.rule}`}>
             {t('answer.toRule')}
           </TextLink>
         )}
@@ -164,12 +164,12 @@ interface WebmailStatusProps {
 }
 
 /** The status of a message in the recipient's webmail mailbox. An unread message can be recalled. */
-function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
+function WebmailStatus({ spoolId, recipient, marks: mailboxEvents }: WebmailStatusProps) {
   const { t } = useTranslation();
   const can = useCan();
   const [confirming, setConfirming] = useState(false);
-  const last = marks.at(-1);
-  const isUnread = marks.every(({ act }) => act === 'announced');
+  const last = mailboxEvents.at(-1);
+  const isUnread = mailboxEvents.every(({ act }) => act === 'announced');
   return (
     <Group gap="sm">
       {last && (

@@ -7,9 +7,9 @@ import { Surface } from '../../components/layout.tsx';
 import { Caption, LongText, MonoText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { describeManualAction } from './message-row.tsx';
 
-type Moment = MessageTrace['timeline'][number];
+type TimelineEntry = MessageTrace['timeline'][number];
 
-const TONES: Readonly<Partial<Record<Moment['what'], Tone>>> = {
+const TONES: Readonly<Partial<Record<TimelineEntry['what'], Tone>>> = {
   hold: 'warn',
   'back-to-sender': 'bad',
   'attempt-delivered': 'good',
@@ -23,21 +23,21 @@ export function TimelineCard({ mail }: { mail: MessageTrace }) {
   return (
     <Surface title={t('timeline.title')}>
       <ol className="sg-timeline">
-        {mail.timeline.map((moment, index) => (
+        {mail.timeline.map((entry, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: entries are only ever appended.
-          <TimelineItem key={index} moment={moment} />
+          <TimelineItem key={index} moment={entry} />
         ))}
       </ol>
     </Surface>
   );
 }
 
-function TimelineItem({ moment }: { moment: Moment }) {
+function TimelineItem({ moment: entry }: { moment: TimelineEntry }) {
   const { t } = useTranslation();
-  const { what, atMs, afterMs, recipients, host, answer, by } = moment;
+  const { what, atMs, afterMs, recipients, host, answer: reply, by } = entry;
   const label = t(`moment.${what}`);
-  const title = by === '' ? label : describeManualAction(label, moment, t);
-  const detail = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
+  const title = by === '' ? label : describeManualAction(label, entry, t);
+  const detail = [host, t(`failure.${reply}`, reply)].filter((text) => text !== '').join(' · ');
   return (
     <li>
       <StatusBadge tone={TONES[what] ?? 'calm'}>{title}</StatusBadge>

@@ -26,7 +26,7 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
   const form = useForm({ roles: [] as readonly string[], scope: '' });
   const { setValues } = form;
   const { roles, scope } = form.values;
-  const [shown, setShown] = useState<{ id: string; password: string } | null>(null);
+  const [newPassword, setNewPassword] = useState<{ id: string; password: string } | null>(null);
   useEffect(() => {
     if (change) setValues({ roles: [...change.operator.roles, ...(change.operator.ownRoles ?? [])] });
     setValues({ scope: change?.operator.organisation ?? '' });
@@ -40,7 +40,7 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
       await api.operators.setEnabled.mutate({ id, enabled: !change.operator.enabled, reason });
     } else if (change?.kind === 'password') {
       const { password } = await api.operators.resetPassword.mutate({ id, reason });
-      setShown({ id, password });
+      setNewPassword({ id, password });
     }
   };
   const textKey =
@@ -74,11 +74,15 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
           />
         )}
       </ReasonDialog>
-      <Dialog opened={shown !== null} onClose={() => setShown(null)} title={t('operators.password')}>
-        {shown && (
+      <Dialog
+        opened={newPassword !== null}
+        onClose={() => setNewPassword(null)}
+        title={t('operators.password')}
+      >
+        {newPassword && (
           <Stack>
-            <InitialPassword id={shown.id} password={shown.password} />
-            <Button onClick={() => setShown(null)}>{t('close')}</Button>
+            <InitialPassword id={newPassword.id} password={newPassword.password} />
+            <Button onClick={() => setNewPassword(null)}>{t('close')}</Button>
           </Stack>
         )}
       </Dialog>

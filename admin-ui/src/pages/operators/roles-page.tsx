@@ -17,7 +17,7 @@ import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './roles.ts';
 
-const NEW: CustomRole = { name: '', permissions: [], operators: [] };
+const EMPTY_ROLE: CustomRole = { name: '', permissions: [], operators: [] };
 
 export function RolesPage() {
   const { t } = useTranslation();
@@ -25,13 +25,13 @@ export function RolesPage() {
   const query = useQuery(rolesQuery);
   const [editing, setEditing] = useState<CustomRole | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const permitted = (role: CustomRole): string =>
+  const describePermissions = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
   const renderRow = (role: CustomRole) => (
     <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
       <Stack gap={2} flex="1 1 240px">
         <RowTitle>{role.name}</RowTitle>
-        <BodyText>{permitted(role)}</BodyText>
+        <BodyText>{describePermissions(role)}</BodyText>
         <Caption>{role.operators.join(', ') || t('roles.nobody')}</Caption>
       </Stack>
       {canEdit && (
@@ -42,7 +42,7 @@ export function RolesPage() {
       )}
     </Group>
   );
-  const add = <AddButton onClick={() => setEditing(NEW)}>{t('roles.add')}</AddButton>;
+  const add = <AddButton onClick={() => setEditing(EMPTY_ROLE)}>{t('roles.add')}</AddButton>;
   return (
     <>
       <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && add} />
@@ -55,7 +55,7 @@ export function RolesPage() {
               rows={all.roles}
               columns={[
                 { label: t('roles.name'), value: (role) => role.name },
-                { label: t('roles.permissions'), value: permitted },
+                { label: t('roles.permissions'), value: describePermissions },
                 { label: t('operators.title'), value: (role) => role.operators.join(', ') },
               ]}
               renderRow={renderRow}
@@ -99,23 +99,23 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
   const isNew = role.name === '';
   const form = useForm({ name: role.name });
   const { name } = form.values;
-  const [chosen, setChosen] = useState(role.permissions);
-  const isTaken = isNew && all.roles.some((one) => one.name === name);
+  const [selectedPermissions, setSelectedPermissions] = useState(role.permissions);
+  const isDuplicateName = isNew && all.roles.some((one) => one.name === name);
   const areas = [...new Set(all.permissions.map(({ area }) => area))];
   return (
     <ReasonDialog
       title={t(isNew ? 'roles.add' : 'roles.change')}
       explanation={t('roles.setText')}
       action={t('consentPolicy.save')}
-      blocked={name === '' || isTaken || chosen.length === 0}
+      blocked={name === '' || isDuplicateName || selectedPermissions.length === 0}
       onClose={onClose}
-      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...chosen], reason })}
+      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...selectedPermissions], reason })}
       onDone={() => void invalidate(rolesQuery.queryKey)}
     >
       <TextInput
         label={t('roles.name')}
         {...form.parsed('name', (text) => text.toLowerCase().replace(/\s/g, '-'))}
-        error={isTaken && t('roles.taken')}
+        error={isDuplicateName && t('roles.taken')}
         readOnly={!isNew}
         maxLength={40}
         required
@@ -132,9 +132,11 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
                 value,
                 label: t(`roles.level.${value.split('-')[0] || 'none'}`),
               }))}
-              value={names.findLast((one) => chosen.includes(one)) ?? ''}
+              value={names.findLast((one) => selectedPermissions.includes(one)) ?? ''}
               onChange={({ currentTarget: { value } }) =>
-                setChosen([...chosen.filter((one) => !names.includes(one)), value].filter(Boolean))
+                setSelectedPermissions(
+                  [...selectedPermissions.filter((one) => !names.includes(one)), value].filter(Boolean),
+                )
               }
             />
           );

@@ -51,7 +51,7 @@ export function FlowCard() {
   );
 }
 
-function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
+function Plots({ flow: { rows, stepMs, silent: unreachable } }: { flow: Flow }) {
   const { t, i18n } = useTranslation();
   const time = stepMs < DAY_MS ? ({ hour: '2-digit', minute: '2-digit' } as const) : {};
   const format = new Intl.DateTimeFormat(i18n.language, { day: 'numeric', month: 'short', ...time });
@@ -65,7 +65,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
     colour,
     values: rows.map(value),
   });
-  const counted = (colours: Partial<Record<keyof Row, Series['colour']>>): Series[] =>
+  const countSeries = (colours: Partial<Record<keyof Row, Series['colour']>>): Series[] =>
     Object.entries(colours).map(([name, colour]) =>
       toSeries(name, colour, (row) => Number(row[name as keyof Row])),
     );
@@ -78,17 +78,17 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
   const minutes = ({ queueAgeMs }: Row): number | null =>
     queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
   const plots = {
-    accepted: counted({ fromInside: 'good', fromOutside: 'calm' }),
-    sent: counted({ delivered: 'good', deferred: 'warn', bounced: 'bad' }),
+    accepted: countSeries({ fromInside: 'good', fromOutside: 'calm' }),
+    sent: countSeries({ delivered: 'good', deferred: 'warn', bounced: 'bad' }),
     outgoing: protections('outgoing'),
     incoming: protections('incoming'),
     queue: [toSeries('minutes', 'warn', minutes)],
-    door: counted({ refused: 'grey' }), // legacy name
+    door: countSeries({ refused: 'grey' }), // legacy name
   };
   return (
     <Stack>
-      {silent.length > 0 && (
-        <Notice tone="warn">{t('flowPlots.silent', { names: silent.join(', ') })}</Notice>
+      {unreachable.length > 0 && (
+        <Notice tone="warn">{t('flowPlots.silent', { names: unreachable.join(', ') })}</Notice>
       )}
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="lg">
         {Object.entries(plots).map(([name, series]) => (

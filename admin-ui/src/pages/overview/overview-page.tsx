@@ -6,7 +6,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { overviewQuery } from '../../api/queries.ts';
-import type { Alarm, GatewayStatus, Overview } from '../../api/types.ts';
+import type { Alert, GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { actionProps } from '../../components/buttons.tsx';
 import { formatBytes } from '../../components/format.tsx';
@@ -167,7 +167,7 @@ function ProcessList({ status }: { status: GatewayStatus }) {
 }
 
 /** The active alerts, each with its remedy. */
-function AlertList({ alarms }: { alarms: readonly Alarm[] }) {
+function AlertList({ alarms }: { alarms: readonly Alert[] }) {
   const { t } = useTranslation();
   if (alarms.length === 0) return null;
   return (

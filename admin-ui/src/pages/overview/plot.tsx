@@ -38,24 +38,24 @@ export function Plot(props: PlotProps) {
   const { title, steps, series, text } = props;
   const { t } = useTranslation();
   const id = useId();
-  const most = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
+  const maxTotal = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
   return (
     <section className="sg-plot" aria-labelledby={id}>
       <Group justify="space-between" align="baseline" gap="0 1rem">
         <Text component="h3" size="sm" fw={600} id={id}>
           {title}
         </Text>
-        <Caption>{most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}</Caption>
+        <Caption>{maxTotal > 0 ? t('plot.top', { value: text(maxTotal) }) : t('plot.nothing')}</Caption>
       </Group>
-      {most > 0 && <Drawing {...props} {...{ id, most }} />}
-      {most > 0 && <PlotTable {...props} />}
+      {maxTotal > 0 && <Drawing {...props} {...{ id, most: maxTotal }} />}
+      {maxTotal > 0 && <PlotTable {...props} />}
     </section>
   );
 }
 
 function Drawing({
   id,
-  most,
+  most: maxTotal,
   title,
   steps,
   series,
@@ -65,15 +65,16 @@ function Drawing({
   const { t } = useTranslation();
   const [selected, setSelected] = useState<number | null>(null);
   const last = steps.length - 1;
-  const chosen = selected === null ? null : Math.min(selected, last);
-  const shown = ({ values }: Series): string => {
+  const activeStep = selected === null ? null : Math.min(selected, last);
+  const legendValue = ({ values }: Series): string => {
     const aggregate = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
-    const value = chosen === null ? aggregate : (values[chosen] ?? null);
+    const value = activeStep === null ? aggregate : (values[activeStep] ?? null);
     return value === null ? '–' : text(value);
   };
-  const when = chosen === null ? t(`plot.${whole}`) : t('plot.from', { time: steps[chosen]?.label });
+  const periodLabel =
+    activeStep === null ? t(`plot.${whole}`) : t('plot.from', { time: steps[activeStep]?.label });
   const onKeyDown = (event: KeyboardEvent): void => {
-    const at = chosen ?? last;
+    const at = activeStep ?? last;
     const to = {
       ArrowLeft: at - 1,
       ArrowDown: at - 1,
@@ -94,21 +95,21 @@ function Drawing({
         aria-label={t('plot.choose', { title })}
         aria-valuemin={0}
         aria-valuemax={last}
-        aria-valuenow={chosen ?? last}
-        aria-valuetext={`${when}: ${series.map((one) => `${one.name} ${shown(one)}`).join(', ')}`}
+        aria-valuenow={activeStep ?? last}
+        aria-valuetext={`${periodLabel}: ${series.map((one) => `${one.name} ${legendValue(one)}`).join(', ')}`}
         onKeyDown={onKeyDown}
-        onFocus={() => setSelected(chosen ?? last)}
+        onFocus={() => setSelected(activeStep ?? last)}
         onBlur={() => setSelected(null)}
         onPointerLeave={(event) => event.pointerType === 'mouse' && setSelected(null)}
       >
-        <Columns {...{ id, steps, series, most, chosen }} onPoint={setSelected} />
+        <Columns {...{ id, steps, series, most: maxTotal, chosen: activeStep }} onPoint={setSelected} />
       </div>
       <Group justify="space-between" aria-hidden>
         <Caption>{steps[0]?.label}</Caption>
         <Caption>{t('plot.now')}</Caption>
       </Group>
       <Text size="xs" fw={600} mt={6}>
-        {when}
+        {periodLabel}
       </Text>
       <ul>
         {series.map((one, index) => (
@@ -116,7 +117,7 @@ function Drawing({
             <svg width={14} height={14} aria-hidden="true">
               <rect width={14} height={14} rx={2} fill={`url(#${id}-${index})`} />
             </svg>
-            {one.name} <b>{shown(one)}</b>
+            {one.name} <b>{legendValue(one)}</b>
           </li>
         ))}
       </ul>
@@ -132,9 +133,9 @@ interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
 }
 
 /** Uses percentage widths instead of a `viewBox`, so that the patterns keep their size. */
-function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
+function Columns({ id, steps, series, most: maxTotal, chosen: activeStep, onPoint }: ColumnsProps) {
   const toPercent = (columns: number): string => `${(100 * columns) / steps.length}%`;
-  const toHeight = (value: number): number => (HEIGHT * value) / most;
+  const toHeight = (value: number): number => (HEIGHT * value) / maxTotal;
   return (
     <svg width="100%" height={HEIGHT} aria-hidden="true">
       <defs>
@@ -159,7 +160,7 @@ function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
               x={toPercent(step)}
               width={toPercent(1)}
               height={HEIGHT}
-              fill={step === chosen ? 'var(--sg-line)' : 'transparent'}
+              fill={step === activeStep ? 'var(--sg-line)' : 'transparent'}
             />
             {series.map(({ name }, index) =>
               values[index] ? (

@@ -23,7 +23,7 @@ import { Caption, Hint, RowTitle, StatusBadge, type Tone } from '../../component
 export function PairsTab() {
   const { t } = useTranslation();
   const can = useCan();
-  const [chosen, setChosen] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
+  const [selection, setSelection] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
   return (
     <>
       {can('pdf.statistics') && <PdfFigures />}
@@ -42,13 +42,16 @@ export function PairsTab() {
           <PairItem
             key={`${row.sender} ${row.recipient}`}
             row={row}
-            onAction={(action) => setChosen({ row, action })}
+            onAction={(action) => setSelection({ row, action })}
           />
         )}
         empty={<EmptyList icon={IconFileText} topic="pdf.none" />}
       />
-      <ActionDialog chosen={chosen} onClose={() => setChosen(null)} />
-      <ShowDialog row={chosen?.action === 'show' ? chosen.row : null} onClose={() => setChosen(null)} />
+      <ActionDialog chosen={selection} onClose={() => setSelection(null)} />
+      <RevealPasswordDialog
+        row={selection?.action === 'show' ? selection.row : null}
+        onClose={() => setSelection(null)}
+      />
     </>
   );
 }
@@ -58,10 +61,10 @@ interface ActionDialogProps {
   onClose(): void;
 }
 
-function ActionDialog({ chosen, onClose }: ActionDialogProps) {
+function ActionDialog({ chosen: selection, onClose }: ActionDialogProps) {
   const { t } = useTranslation();
-  const action = chosen?.action ?? 'reset';
-  const { sender = '', recipient = '' } = chosen?.row ?? {};
+  const action = selection?.action ?? 'reset';
+  const { sender = '', recipient = '' } = selection?.row ?? {};
   const perform = async (reason: string): Promise<void> => {
     const request = { sender, recipient, reason };
     if (action === 'reset') await api.pdf.reset.mutate(request);
@@ -70,7 +73,7 @@ function ActionDialog({ chosen, onClose }: ActionDialogProps) {
   };
   return (
     <ReasonDialog
-      opened={chosen !== null && action !== 'show'}
+      opened={selection !== null && action !== 'show'}
       title={t(`pdf.action.${action}`)}
       explanation={t(`pdf.explain.${action}`, { sender, recipient })}
       dangerous={action === 'reset'}
@@ -147,7 +150,7 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
 }
 
 /** Reveals the current or an earlier password after asking for a reason, which is recorded. */
-function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
+function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
   const { t } = useTranslation();
   const [number, setNumber] = useState('');
   const [password, setPassword] = useState<string | null>(null);
@@ -215,7 +218,7 @@ function PdfFigures() {
           <Figure name={t('pdf.figure.inForce')} value={s.byState['in-force']} />
           <Figure name={t('pdf.figure.invited')} value={s.openInvitations} />
           <Figure name={t('pdf.figure.locked')} value={s.lockedAccounts} />
-          <Days days={s.perDay} />
+          <PasswordsPerDay days={s.perDay} />
         </SimpleGrid>
       )}
     </QueryResult>
@@ -225,9 +228,9 @@ function PdfFigures() {
 const BAR_HEIGHT = 36;
 const BAR_STEP = 6;
 
-function Days({ days }: { days: PdfStatistics['perDay'] }) {
+function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
   const { t } = useTranslation();
-  const most = Math.max(1, ...days.map((d) => d.passwords));
+  const maxPerDay = Math.max(1, ...days.map((d) => d.passwords));
   const total = days.reduce((sum, d) => sum + d.passwords, 0);
   const name = t('pdf.figure.perDay', { count: total });
   return (
@@ -240,7 +243,7 @@ function Days({ days }: { days: PdfStatistics['perDay'] }) {
         aria-label={name}
       >
         {days.map((d, i) => {
-          const height = d.passwords === 0 ? 1 : Math.max(3, (d.passwords / most) * BAR_HEIGHT);
+          const height = d.passwords === 0 ? 1 : Math.max(3, (d.passwords / maxPerDay) * BAR_HEIGHT);
           return (
             <rect
               key={d.dayMs}

@@ -57,30 +57,44 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
 
 function ComparisonResult({ comparison }: { comparison: Comparison }) {
   const { t } = useTranslation();
-  const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = comparison;
+  const {
+    mails,
+    recipients,
+    sinceMs,
+    changed,
+    groups,
+    unknown,
+    silent: unreachable,
+    keptDays: retentionDays,
+  } = comparison;
   const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
     <>
       <Text fw={600}>
         {sinceMs === null
-          ? t(keptDays === 0 ? 'compare.off' : 'compare.none')
+          ? t(retentionDays === 0 ? 'compare.off' : 'compare.none')
           : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs) })}
       </Text>
       {groups.map((group) => (
         <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
       ))}
       {unlisted > 0 && <BodyText>{t('directory.more', { count: unlisted })}</BodyText>}
-      {unknown.map(({ asked, recipients: count }) => (
+      {unknown.map(({ asked: missingFact, recipients: count }) => (
         <Notice
-          key={asked}
+          key={missingFact}
           tone="warn"
-          title={t(WHY_UNKNOWN[asked] ?? (asked.includes('@') ? 'compare.person' : 'compare.unknown'), {
-            count,
-            field: asked,
-          })}
+          title={t(
+            WHY_UNKNOWN[missingFact] ?? (missingFact.includes('@') ? 'compare.person' : 'compare.unknown'),
+            {
+              count,
+              field: missingFact,
+            },
+          )}
         />
       ))}
-      {silent.length > 0 && <Notice tone="warn" title={t('replay.silent', { names: silent.join(', ') })} />}
+      {unreachable.length > 0 && (
+        <Notice tone="warn" title={t('replay.silent', { names: unreachable.join(', ') })} />
+      )}
     </>
   );
 }

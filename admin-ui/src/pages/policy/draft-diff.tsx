@@ -63,9 +63,14 @@ function diffLines(before: string, after: string): DiffLine[] {
   const added = b.slice(head, b.length - tail);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
   const middle = changes?.flatMap((change) =>
-    mark(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
-  ) ?? [...mark('removed', removed), ...mark('added', added)];
-  return [...mark('same', a.slice(0, head)), ...middle, ...mark('same', a.slice(a.length - tail))];
+    toDiffLines(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
+  ) ?? [...toDiffLines('removed', removed), ...toDiffLines('added', added)];
+  return [
+    ...toDiffLines('same', a.slice(0, head)),
+    ...middle,
+    ...toDiffLines('same', a.slice(a.length - tail)),
+  ];
 }
 
-const mark = (kind: DiffLine['kind'], lines: string[]): DiffLine[] => lines.map((text) => ({ kind, text }));
+const toDiffLines = (kind: DiffLine['kind'], lines: string[]): DiffLine[] =>
+  lines.map((text) => ({ kind, text }));

@@ -36,7 +36,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
   const tone = evaluated.holds ? 'good' : 'none';
   const result = t(evaluated.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
   if ('condition' in evaluated) {
-    const { condition, saw } = evaluated;
+    const { condition, saw: actualValue } = evaluated;
     return (
       <List.Item>
         <StatusBadge tone={tone}>
@@ -44,7 +44,9 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
-            {saw === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: describeValue(saw, t) })}
+            {actualValue === ''
+              ? t('dryRun.sawNothing')
+              : t('dryRun.saw', { value: describeValue(actualValue, t) })}
           </Hint>
         )}
       </List.Item>
@@ -68,5 +70,5 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
 const KEYWORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 
 /** Translates known keywords. Any other value comes from the message and is shown unchanged. */
-const describeValue = (saw: string, t: TFunction): string =>
-  KEYWORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw;
+const describeValue = (actualValue: string, t: TFunction): string =>
+  KEYWORDS.includes(actualValue) ? t(`dryRun.seen.${actualValue}`) : actualValue;

@@ -6,7 +6,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { MailLanguage, NoticeKind, NoticeTemplate, NoticeWords } from '../../api/types.ts';
+import type { MailLanguage, NoticeKind, NoticePlaceholders, NoticeTemplate } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { SelectField, TextField } from '../../components/fields.tsx';
@@ -19,7 +19,7 @@ import { useAction } from '../../components/use-action.ts';
 interface NoticeFormProps {
   readonly domain: string;
   readonly own: NoticeTemplate | null;
-  readonly words: NoticeWords;
+  readonly words: NoticePlaceholders;
   readonly kind: NoticeKind;
   readonly language: MailLanguage;
   setKind(kind: NoticeKind): void;
@@ -28,10 +28,10 @@ interface NoticeFormProps {
 
 /** Edits the subject and text of one notice in one language, next to a preview. An empty field uses the built-in text. */
 function NoticeForm(props: NoticeFormProps) {
-  const { domain, own, words, kind, language, setKind, setLanguage } = props;
+  const { domain, own, words: placeholders, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
   const can = useCan();
-  const kinds = Object.keys(words) as NoticeKind[];
+  const kinds = Object.keys(placeholders) as NoticeKind[];
   const [draft, setDraft] = useState(() => own ?? emptyTemplate(kinds));
   const effects = { success: t('notices.saved'), invalidates: [['notices', 'templates']] };
   const save = useAction(() => api.notices.setTemplate.mutate({ domain, template: draft }), effects);
@@ -75,9 +75,9 @@ function NoticeForm(props: NoticeFormProps) {
           />
           <Hint>{t('notices.words')}</Hint>
           <ul className="sg-words">
-            {words[kind].map((word, index) => (
-              <li key={word}>
-                <code>{`{${word}}`}</code> {t(`notices.word.${word}`)}
+            {placeholders[kind].map((placeholder, index) => (
+              <li key={placeholder}>
+                <code>{`{${placeholder}}`}</code> {t(`notices.word.${placeholder}`)}
                 {index === 0 && ` ${t('notices.needed')}`}
               </li>
             ))}
@@ -133,10 +133,10 @@ function NoticePreview({ domain, template, language, kind }: NoticePreviewProps)
           <Stack gap="sm">
             {problems.length > 0 && (
               <Notice tone="warn">
-                {problems.map(({ language: code, kind: of, problem, word }) => (
-                  <div key={`${code} ${of} ${problem} ${word}`}>
+                {problems.map(({ language: code, kind: of, problem, word: placeholder }) => (
+                  <div key={`${code} ${of} ${problem} ${placeholder}`}>
                     {t(`notices.problem.${problem}`, {
-                      word: `{${word}}`,
+                      word: `{${placeholder}}`,
                       notice: t(`notices.kindWord.${of}`),
                       language: t(`pdf.language.${code}`),
                     })}
@@ -164,25 +164,27 @@ export function NoticesTab() {
   const { t, i18n } = useTranslation();
   // This state lives here because the form is remounted after each save.
   const [kind, setKind] = useState<NoticeKind>('acknowledge');
-  const [chosen, setChosen] = useState<{ domain: string; language: MailLanguage } | null>(null);
-  const words = useQuery({
+  const [selection, setSelection] = useState<{ domain: string; language: MailLanguage } | null>(null);
+  const placeholders = useQuery({
     queryKey: ['notices', 'words'],
     queryFn: async () => (await api.notices.templates.query()).words,
   });
   return (
-    <QueryResult query={words}>
-      {(known) => (
+    <QueryResult query={placeholders}>
+      {(placeholdersByKind) => (
         <TemplateEditor
           title={t('notices.title')}
           queryKey={['notices', 'templates']}
           load={async () => (await api.notices.templates.query()).templates}
           form={(domain, own, domainLanguage) => (
             <NoticeForm
-              {...{ domain, own, words: known, kind, setKind }}
+              {...{ domain, own, words: placeholdersByKind, kind, setKind }}
               language={
-                chosen?.domain === domain ? chosen.language : (domainLanguage ?? languageOf(i18n.language))
+                selection?.domain === domain
+                  ? selection.language
+                  : (domainLanguage ?? languageOf(i18n.language))
               }
-              setLanguage={(language) => setChosen({ domain, language })}
+              setLanguage={(language) => setSelection({ domain, language })}
             />
           )}
         />

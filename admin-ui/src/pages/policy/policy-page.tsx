@@ -62,11 +62,12 @@ function RuleSetView({ state }: { state: PolicyState }) {
   const can = useCan();
   const [editing, setEditing] = useState(false);
   const [tab, setTab] = useState<string>(state.draft === null ? 'published' : 'draft');
-  const start = state.draft?.book ?? state.published?.book ?? { version: 1, commands: {}, rules: [] };
+  const initialRuleSet = state.draft?.book ??
+    state.published?.book ?? { version: 1, commands: {}, rules: [] };
   if (editing) {
     return (
       <DraftEditor
-        ruleSet={start}
+        ruleSet={initialRuleSet}
         version={state.version}
         onClose={() => {
           setEditing(false);
@@ -80,11 +81,11 @@ function RuleSetView({ state }: { state: PolicyState }) {
       {t(state.draft === null ? 'rules.change' : 'rules.goOn')}
     </Button>
   );
-  const shown = state.draft === null && (tab === 'draft' || tab === 'difference') ? 'published' : tab;
+  const activeTab = state.draft === null && (tab === 'draft' || tab === 'difference') ? 'published' : tab;
   return (
     <Stack gap="md">
       {state.draft !== null && <DraftNotice state={state} />}
-      <Tabs value={shown} onChange={(value) => setTab(value ?? 'published')}>
+      <Tabs value={activeTab} onChange={(value) => setTab(value ?? 'published')}>
         <Group justify="space-between" gap="sm" align="flex-end">
           <Tabs.List>
             <Tabs.Tab value="published">{t('rules.published')}</Tabs.Tab>

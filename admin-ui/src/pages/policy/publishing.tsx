@@ -38,8 +38,8 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
       });
   };
   const actions: readonly ActionName[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
-  const shown = action ?? 'publish';
-  const publishes = shown === 'publish' || shown === 'schedule';
+  const dialogAction = action ?? 'publish';
+  const publishes = dialogAction === 'publish' || dialogAction === 'schedule';
   const title = schedule
     ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs), by: schedule.by })
     : t('rules.draftTitle');
@@ -65,17 +65,17 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
       </Stack>
       <ReasonDialog
         opened={action !== null}
-        title={t(`rules.${shown}`)}
-        explanation={t(`rules.${shown}Text`)}
-        needed={shown !== 'discard'}
-        dangerous={shown === 'discard'}
-        blocked={shown === 'schedule' && from === ''}
+        title={t(`rules.${dialogAction}`)}
+        explanation={t(`rules.${dialogAction}Text`)}
+        needed={dialogAction !== 'discard'}
+        dangerous={dialogAction === 'discard'}
+        blocked={dialogAction === 'schedule' && from === ''}
         onClose={() => setAction(null)}
         onConfirm={perform}
         success={t(`rules.${action}Done`)}
         invalidates={[['policy']]}
       >
-        {shown === 'schedule' && (
+        {dialogAction === 'schedule' && (
           <TextInput
             type="datetime-local"
             label={t('rules.scheduleFrom', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}

@@ -71,7 +71,7 @@ function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | 
   const { t } = useTranslation();
   // The end is exclusive, but users expect to see the last day.
   const times = { from: formatDate(row.fromMs), until: formatDate(row.untilMs - 1) };
-  const more = [
+  const details = [
     t('deputies.time', times),
     ...(row.keepsMail ? [] : [t('deputies.alone')]),
     ...(row.withPrivate ? [t('deputies.withPrivate')] : []),
@@ -82,7 +82,7 @@ function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | 
         <RowTitle style={{ overflowWrap: 'anywhere' }}>
           {t('deputies.line', { address: row.address, deputy: row.deputy })}
         </RowTitle>
-        <Caption>{more.join(' · ')}</Caption>
+        <Caption>{details.join(' · ')}</Caption>
       </div>
       <StatusBadge tone={row.isActive ? 'good' : 'none'}>
         {t(row.isActive ? 'deputies.now' : 'deputies.later')}
@@ -108,14 +108,14 @@ function dayStart(text: string, days: number): number {
 function DelegateDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm(EMPTY);
-  const { address, deputy, from, until, alone, withPrivate, reason } = form.values;
+  const { address, deputy, from, until, alone: delegateOnly, withPrivate, reason } = form.values;
   const appoint = () =>
     api.deputies.appoint.mutate({
       address: address.trim(),
       deputy: deputy.trim(),
       fromMs: dayStart(from, 0),
       untilMs: dayStart(until, 1),
-      keepsMail: !alone,
+      keepsMail: !delegateOnly,
       withPrivate,
       reason: reason.trim(),
     });

@@ -30,7 +30,7 @@ export function DirectoryCard() {
     <Card title={t('directory.title')}>
       <Hint>{t('directory.lead')}</Hint>
       <QueryResult query={query}>
-        {({ lists, circles }) => (
+        {({ lists, circles: cycles }) => (
           <>
             <RowList
               name={t('directory.title')}
@@ -44,7 +44,7 @@ export function DirectoryCard() {
                 />
               )}
             />
-            {circles.length > 0 && <GroupCycles circles={circles} />}
+            {cycles.length > 0 && <GroupCycles circles={cycles} />}
           </>
         )}
       </QueryResult>

@@ -120,8 +120,16 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const can = useCan();
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
-  const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
-  const mayWait = waiting.mails + waiting.silent.length > 0;
+  const {
+    address,
+    isPossible,
+    goes: toErase,
+    follows: consequences,
+    remains,
+    otherAddresses,
+    waiting,
+  } = preview;
+  const mayHaveUndelivered = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
     toast(t('erasure.done', { address }));
@@ -132,11 +140,11 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
       {!isPossible && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
       <BulletList
         title={t('erasure.goesTitle')}
-        lines={goes.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
+        lines={toErase.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
       />
       <BulletList
         title={t('erasure.followsTitle')}
-        lines={follows.map((one) => t(`erasure.follows.${one}`))}
+        lines={consequences.map((one) => t(`erasure.follows.${one}`))}
       />
       <BulletList
         title={t('erasure.remainsTitle')}
@@ -154,11 +162,13 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
             action={t('erasure.action')}
             dangerous
             word={address}
-            blocked={mayWait && !despiteWaiting}
+            blocked={mayHaveUndelivered && !despiteWaiting}
             onConfirm={erase}
             onDone={onDone}
           >
-            {mayWait && <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />}
+            {mayHaveUndelivered && (
+              <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />
+            )}
           </ReasonButton>
         </Group>
       )}

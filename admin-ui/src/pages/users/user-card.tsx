@@ -56,8 +56,8 @@ export function UserCard() {
 
 function UserDetails({ person }: { person: UserView }) {
   const { t } = useTranslation();
-  const { attributes, ways, sources, unknown } = person;
-  const isKnown = Object.keys(attributes).length + ways.length > 0;
+  const { attributes, ways: memberships, sources, unknown } = person;
+  const isKnown = Object.keys(attributes).length + memberships.length > 0;
   return (
     <Stack gap="sm" className="sg-long">
       {unknown && <Notice tone="warn">{t('person.unknown', { directory: unknown.directory })}</Notice>}
@@ -69,7 +69,7 @@ function UserDetails({ person }: { person: UserView }) {
               {name}: <strong>{values.join(', ')}</strong>
             </List.Item>
           ))}
-          {ways.map(({ name, through }) => (
+          {memberships.map(({ name, through }) => (
             <List.Item key={name}>
               {t('person.group')} <strong>{name}</strong>
               {through !== null && ` (${t('person.through', { group: through })})`}
@@ -85,7 +85,7 @@ function UserDetails({ person }: { person: UserView }) {
   );
 }
 
-function SourceItem({ source: { kind, name, atMs, silence } }: { source: UserSource }) {
+function SourceItem({ source: { kind, name, atMs, silence: outageReason } }: { source: UserSource }) {
   const { t } = useTranslation();
   return (
     <Hint>
@@ -96,7 +96,7 @@ function SourceItem({ source: { kind, name, atMs, silence } }: { source: UserSou
           <RelativeTime atMs={atMs} />
         </>
       )}
-      {silence !== '' && ` · ${t('person.silent', { why: silence })}`}
+      {outageReason !== '' && ` · ${t('person.silent', { why: outageReason })}`}
     </Hint>
   );
 }

@@ -221,8 +221,8 @@ function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): voi
     if (file) enroll.mutate(file);
   });
   const refused = enroll.data?.filter(({ outcome }) => outcome === 'refused') ?? [];
-  const count = (wanted: string): number =>
-    enroll.data?.filter(({ outcome }) => outcome === wanted).length ?? 0;
+  const count = (expectedOutcome: string): number =>
+    enroll.data?.filter(({ outcome }) => outcome === expectedOutcome).length ?? 0;
   return (
     <Dialog opened={opened} onClose={close} title={t('people.fromList')}>
       <StackForm onSubmit={submit}>

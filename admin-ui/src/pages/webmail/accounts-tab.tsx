@@ -35,10 +35,10 @@ const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 export function AccountsTab() {
   const { t } = useTranslation();
   const [state, setState] = useState('');
-  const [chosen, setChosen] = useState<{ row: WebmailAccountRow; action: AccountAction } | null>(null);
+  const [selection, setSelection] = useState<{ row: WebmailAccountRow; action: AccountAction } | null>(null);
   const addressFor = (action: AccountAction): string | null =>
-    chosen?.action === action ? chosen.row.address : null;
-  const close = (): void => setChosen(null);
+    selection?.action === action ? selection.row.address : null;
+  const close = (): void => setSelection(null);
   const stateFilter = STATES.find((one) => one === state) ?? null;
   return (
     <>
@@ -63,7 +63,7 @@ export function AccountsTab() {
           { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },
         ]}
         renderRow={(row) => (
-          <AccountItem key={row.address} row={row} onAction={(action) => setChosen({ row, action })} />
+          <AccountItem key={row.address} row={row} onAction={(action) => setSelection({ row, action })} />
         )}
         empty={
           <EmptyState icon={<IconMailbox />} title={t('webmail.none.title')}>
@@ -162,7 +162,7 @@ function WebmailFigures() {
   });
   return (
     <QueryResult query={query}>
-      {({ byState, items, itemsBytes, letters, readWithinDay, answered }) => (
+      {({ byState, items, itemsBytes, letters: messages, readWithinDay, answered: repliedTo }) => (
         <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
           <Figure
@@ -174,8 +174,8 @@ function WebmailFigures() {
             name={t('webmail.figure.bytes')}
             value={itemsBytes === null ? '–' : formatBytes(itemsBytes)}
           />
-          <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, letters)} />
-          <Figure name={t('webmail.figure.answered')} value={shareOf(answered, letters)} />
+          <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, messages)} />
+          <Figure name={t('webmail.figure.answered')} value={shareOf(repliedTo, messages)} />
         </SimpleGrid>
       )}
     </QueryResult>
@@ -192,12 +192,12 @@ interface PasswordDialogProps {
 /** Resets an account's password or reopens a closed account. Asks for a reason and shows the new password once. */
 function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
   const { t } = useTranslation();
-  const [shown, setShown] = useState<{ address: string; password: string } | null>(null);
+  const [newPassword, setNewPassword] = useState<{ address: string; password: string } | null>(null);
   const createPassword = async (reason: string): Promise<void> => {
     if (address === null) return;
     const call = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
     const { password } = await call.mutate({ address, reason });
-    setShown({ address, password });
+    setNewPassword({ address, password });
   };
   return (
     <>
@@ -210,13 +210,13 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
         invalidates={[WEBMAIL_KEY]}
       />
       <Dialog
-        opened={shown !== null}
-        onClose={() => setShown(null)}
-        title={t('webmail.passwordOf', { address: shown?.address })}
+        opened={newPassword !== null}
+        onClose={() => setNewPassword(null)}
+        title={t('webmail.passwordOf', { address: newPassword?.address })}
       >
         <Stack>
           <Notice tone="calm">{t('webmail.shownText')}</Notice>
-          <RevealedSecret password={shown?.password ?? ''} />
+          <RevealedSecret password={newPassword?.password ?? ''} />
         </Stack>
       </Dialog>
     </>

@@ -5,7 +5,7 @@ import { IconServer2, IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { AT } from '../../api/past.ts';
+import { VIEWED_AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { AddButton, CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
@@ -44,7 +44,7 @@ export function ServersTab() {
                   <Caption long>
                     {server.host}:{server.port}
                   </Caption>
-                  {AT === null && <ServerHealth server={server} />}
+                  {VIEWED_AT === null && <ServerHealth server={server} />}
                 </Stack>
                 {can('webmail.removeServer') && (
                   <SecondaryButton

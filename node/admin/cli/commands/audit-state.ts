@@ -121,7 +121,7 @@ function formatCell(field: string, value: unknown): string {
   return text.length > CELL_LENGTH_MAX ? `${text.slice(0, CELL_LENGTH_MAX - 1)}…` : text;
 }
 
-const MARKS = { added: '+', removed: '-', changed: '~' };
+const DIFF_SIGNS = { added: '+', removed: '-', changed: '~' };
 
 const formatChanges = (
   { from, to, differences, streams }: Changes,
@@ -131,7 +131,7 @@ const formatChanges = (
   `to   ${formatPoint(to)}`,
   '',
   differences.map(({ section, id, kind, fields, events }) => [
-    `${MARKS[kind]} ${SECTIONS[section][0]}: ${id}`,
+    `${DIFF_SIGNS[kind]} ${SECTIONS[section][0]}: ${id}`,
     fields.map(
       ({ name, before, after }) => `    ${name}: ${JSON.stringify(before)} → ${JSON.stringify(after)}`,
     ),

@@ -257,7 +257,7 @@ async function findInExport(path: string, { position }: SignedEvent) {
 }
 
 function formatVerdict({
-  firstWrong,
+  firstWrong: firstError,
   events,
   checkpoints,
   exportedAtMs,
@@ -265,13 +265,13 @@ function formatVerdict({
   stamps,
 }: AuditReport): Lines {
   const valid = `${events} events and ${checkpoints} checkpoints are valid`;
-  if (!firstWrong)
+  if (!firstError)
     return [
       `complete and unchanged: ${valid}, and none is missing up to the export of ${formatTime(exportedAtMs)}`,
       `log ${clusterId}`,
       formatStamps(stamps),
     ];
-  const { position, line, problem } = firstWrong;
+  const { position, line, problem } = firstError;
   return [
     `DAMAGED OR CHANGED: ${position === '0' ? 'the header' : `position ${position}`} (line ${line}): ${problem}`,
     `before it, ${valid}`,

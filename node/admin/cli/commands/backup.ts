@@ -11,13 +11,13 @@ import { type Commands, command, need, option, reason, type Values } from '../co
 import { listRows } from '../core/handlers.ts';
 import { formatTime, indent, table, writePrivate } from '../core/output.ts';
 import { digits, out } from '../core/values.ts';
-import { DEFAULT_REGION, describeProof, isStoreUrl, s3Options } from './restore.ts';
+import { DEFAULT_REGION, describeRestoreTest, isStoreUrl, s3Options } from './restore.ts';
 
 type BackupState = Output<'backups.state'>;
 type Plan = Input<'backups.set'>;
 
 const POLL_MS = 300;
-const RUNS_SHOWN = 10;
+const LISTED_RUNS_MAX = 10;
 const DEFAULT_PLAN = { everyHours: 24, atHourUtc: 2, keepDays: 30 };
 
 const formatSize = (bytes: number): string => `${(bytes / 1024 / 1024).toFixed(1)} MB`;
@@ -26,7 +26,7 @@ function describeResult({ end }: BackupState['runs'][number]): string {
   if (!end) return 'in progress';
   switch (end.outcome) {
     case 'tested':
-      return `stored (${formatSize(end.sizeBytes)}) and tested: ${describeProof(end)}`;
+      return `stored (${formatSize(end.sizeBytes)}) and tested: ${describeRestoreTest(end)}`;
     case 'test-failed':
       return `stored, but its restore test failed: ${end.problem}`;
     case 'failed':
@@ -82,7 +82,7 @@ export const commands: Commands = {
         `next       ${nextAtMs === null ? 'on request only' : `${formatTime(nextAtMs)} UTC, every ${plan.everyHours} h`}`,
         `kept       ${plan.keepDays} days`,
         '',
-        table(runs.slice(0, RUNS_SHOWN), {
+        table(runs.slice(0, LISTED_RUNS_MAX), {
           'started (UTC)': (r) => formatTime(r.begunAt),
           gateway: (r) => r.gateway,
           result: describeResult,

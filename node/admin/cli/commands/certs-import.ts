@@ -30,17 +30,17 @@ type Job = Output<'imports.state'>;
 
 const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
 const POLL_MS = 500;
-const REJECTIONS_SHOWN = 20;
+const LISTED_REJECTIONS_MAX = 20;
 const IMPORT_QUESTION =
   'External certificates and keys are trusted as soon as they are imported. Import these?';
 
 const isRejected = ({ outcome }: Entry): boolean => outcome === 'refused';
 
-function formatEntry({ outcome, what, name, note, about }: Entry): Lines {
-  const expiry = about?.notAfterMs ? `until ${formatDate(about.notAfterMs)}` : 'no expiry';
+function formatEntry({ outcome, what, name, note, about: details }: Entry): Lines {
+  const expiry = details?.notAfterMs ? `until ${formatDate(details.notAfterMs)}` : 'no expiry';
   return [
     `${outcome.replace('-', ' ')}  ${what.replace('-', ' ')}  ${name}  ${note}`.trimEnd(),
-    about && `    ${about.fingerprint}, from ${formatDate(about.notBeforeMs)}, ${expiry}`,
+    details && `    ${details.fingerprint}, from ${formatDate(details.notBeforeMs)}, ${expiry}`,
   ];
 }
 
@@ -189,12 +189,12 @@ const formatPreview = ({ entries, files, counts }: Job): Lines => [
 ];
 
 function formatResult({ files, filesBefore, counts, entries }: Job): Lines {
-  const shown = entries.filter(isRejected).slice(0, REJECTIONS_SHOWN);
+  const rejections = entries.filter(isRejected).slice(0, LISTED_REJECTIONS_MAX);
   return [
     filesBefore > 0 && `${filesBefore} files were processed earlier`,
     `${files} files: ${counts.imported} imported, ${counts['already-known']} already known, ${counts.refused} refused`,
-    shown.map(({ file, note }) => `refused  ${file}  ${note}`),
-    counts.refused > shown.length && `${counts.refused - shown.length} more: use --out FILE`,
+    rejections.map(({ file, note }) => `refused  ${file}  ${note}`),
+    counts.refused > rejections.length && `${counts.refused - rejections.length} more: use --out FILE`,
   ];
 }
 
@@ -228,7 +228,7 @@ export const lookupCommand = command({
   },
 });
 
-const isExpired = ({ about }: Entry): boolean => (about?.notAfterMs ?? Infinity) <= Date.now();
+const isExpired = ({ about: details }: Entry): boolean => (details?.notAfterMs ?? Infinity) <= Date.now();
 
 function describeValidity(entry: Entry): string {
   if (entry.revoked) return 'revoked';

@@ -286,8 +286,9 @@ export const commands: Commands = {
     args: { state: optionalArg(yesNo) },
     options: { reason: optionalReason },
     supportsAt: true,
-    async run({ api, print }, { state: wanted, reason }) {
-      if (wanted !== undefined) await api.certificates.chooseOwnerNotices.mutate({ wanted, reason });
+    async run({ api, print }, { state: enabled, reason }) {
+      if (enabled !== undefined)
+        await api.certificates.chooseOwnerNotices.mutate({ wanted: enabled, reason });
       const state = await api.certificates.ownerNotices.query();
       print(state, state.wanted ? 'users are notified' : 'users are not notified');
     },
@@ -348,8 +349,8 @@ const EXPIRY_ACTIONS: Readonly<Record<Output<'certificates.endings'>['rows'][num
 function formatDetail({
   history,
   chain,
-  abilities,
-  reach,
+  abilities: capabilities,
+  reach: scope,
   ...fields
 }: NonNullable<Output<'certificates.get'>>): Lines {
   const rows = Object.entries(fields).map(([name, value]) =>
@@ -360,15 +361,16 @@ function formatDetail({
   return singleLines(
     align(rows),
     `chain  ${chain.map((link) => link.name).join('  ←  ')}`,
-    abilities.map(
+    capabilities.map(
       ({ address, form, content, keyTransport, signature, profile, announced, announcedAtMs }) => [
         `to ${address}  ${content}, ${keyTransport}, signatures ${signature} (profile ${profile})`,
         `announced  ${announced.join(', ') || 'nothing'}${announcedAtMs === null ? '' : `, ${formatTime(announcedAtMs)}`}`,
         `form  signatures ${form.signForm ?? 'by rules'}, subject ${form.headers ?? 'by rules'}`,
       ],
     ),
-    reach.assignedTo.length > 0 && `assigned to  ${reach.assignedTo.join(', ')}`,
-    reach.tags.length > 0 && `tags  ${reach.tags.map(({ domain, mark }) => `${domain} ${mark}`).join(', ')}`,
+    scope.assignedTo.length > 0 && `assigned to  ${scope.assignedTo.join(', ')}`,
+    scope.tags.length > 0 &&
+      `tags  ${scope.tags.map(({ domain, mark: separator }) => `${domain} ${separator}`).join(', ')}`,
     table(history, EVENT_COLUMNS),
   );
 }

@@ -152,9 +152,9 @@ export const commands: Commands = {
       print(
         { server, guide, google },
         checklist(server, guide).map(([isDone, text], i) => `${isDone ? 'x' : ' '} ${i + 1}. ${text}`),
-        google.map(({ place, fields }) => [
+        google.map(({ place: menuPath, fields }) => [
           '',
-          place,
+          menuPath,
           fields.map(({ label, value }) => `  ${label}: ${value}`),
         ]),
       );
@@ -196,13 +196,13 @@ export const commands: Commands = {
         address,
         sinceMs: Date.now() - TEST_WINDOW_MS,
       });
-      const { state, host, answer, hint, spoolId } = result;
+      const { state, host, answer: reply, hint, spoolId } = result;
       if (direction === 'out' && state !== 'nothing' && state !== 'not-proven')
         await api.cloud.checkArrival.mutate({ name });
       print(
         result,
         TEST_RESULTS[state],
-        !!answer && printable(`${host}: ${answer}`),
+        !!reply && printable(`${host}: ${reply}`),
         hint ? HINTS[hint] : null,
         !!spoolId && `sealgate trace ${spoolId}`,
       );
@@ -216,17 +216,17 @@ export const commands: Commands = {
     args: testArgs,
     async run({ api, print }, { name, direction, address }) {
       const result = await api.cloud.sendBounce.mutate({ name, test: `bounce-${direction}`, address });
-      const { taken, host, answer, hint } = result;
-      const failure = /^[245]\d\d/.test(answer)
+      const { taken: isAccepted, host, answer: reply, hint } = result;
+      const failure = /^[245]\d\d/.test(reply)
         ? 'The cloud service rejected it.'
         : 'The gateway could not reach the cloud service.';
       print(
         result,
-        taken ? 'The cloud service accepted it.' : failure,
-        printable([host, answer].filter(Boolean).join(': ')),
+        isAccepted ? 'The cloud service accepted it.' : failure,
+        printable([host, reply].filter(Boolean).join(': ')),
         hint ? HINTS[hint] : null,
       );
-      return taken;
+      return isAccepted;
     },
   }),
 
@@ -282,7 +282,7 @@ export const commands: Commands = {
 type Step = [isDone: boolean, text: string];
 
 function checklist(
-  { name, settings, certificate, passed, returns }: Server,
+  { name, settings, certificate, passed, returns: hasReturnRoute }: Server,
   guide: Output<'cloudGuide.get'>,
 ): Step[] {
   const isExchange = guide.kind === 'exchange-online';
@@ -312,7 +312,7 @@ function checklist(
         `sealgate cloud test-bounce ${name} ${direction} ADDRESS`,
       ],
     ),
-    [returns, `sealgate cloud return-route ${name} on --reason TEXT`],
+    [hasReturnRoute, `sealgate cloud return-route ${name} on --reason TEXT`],
     [
       false,
       `Send a message from an external address to a cloud mailbox; then: sealgate cloud test ${name} in ADDRESS`,

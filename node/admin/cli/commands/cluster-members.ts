@@ -102,14 +102,14 @@ export const membershipCommands: Commands = {
       for (const warning of warnings) console.error(warning);
       await api.cluster.replace.mutate({ member, withoutDrain, reason });
       console.error(
-        `${CONTINUES} To see the progress, repeat the command or open the Cluster page; ${cancelHint('replace', member)}`,
+        `${INTERRUPT_NOTE} To see the progress, repeat the command or open the Cluster page; ${cancelHint('replace', member)}`,
       );
       await followReplacement(api, reason);
     },
   }),
 };
 
-const CONTINUES = 'The cluster continues even if you interrupt this command.';
+const INTERRUPT_NOTE = 'The cluster continues even if you interrupt this command.';
 
 const cancelHint = (verb: 'drain' | 'replace', name: string): string =>
   `to cancel: sealgate cluster ${verb} ${name} --cancel --reason TEXT`;
@@ -157,8 +157,13 @@ async function removeMember(
   need(reason, 'reason');
   if (cancel) return cancelDeparture(context, member, reason);
   for (const warning of warnings) console.error(warning);
-  const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
-  if (leaves) await followDeparture(api, member);
+  const { leaves: isLeaving } = await api.cluster.takeOut.mutate({
+    member: node,
+    toPair,
+    withoutDrain,
+    reason,
+  });
+  if (isLeaving) await followDeparture(api, member);
   print(
     { member: node, steps, done: true },
     steps,
@@ -220,15 +225,20 @@ function uncopiedWarnings(status: Status, nameOrId: string, withoutDrain: boolea
   ]);
 }
 
-export function describeDeparture({ name, aim, givenUp, reason }: NonNullable<Status['departure']>): string {
-  if (givenUp !== '') return `!  ${name} accepts mail and stays: ${givenUp}`;
-  return `   ${name} ${aim === 'out' ? 'is being removed from the cluster' : 'is kept drained'} (${reason}); ${cancelHint('drain', name)}`;
+export function describeDeparture({
+  name,
+  aim: purpose,
+  givenUp: failure,
+  reason,
+}: NonNullable<Status['departure']>): string {
+  if (failure !== '') return `!  ${name} accepts mail and stays: ${failure}`;
+  return `   ${name} ${purpose === 'out' ? 'is being removed from the cluster' : 'is kept drained'} (${reason}); ${cancelHint('drain', name)}`;
 }
 
 /** Resolves once the gateway is removed or, if it is to stay, drained. */
 async function followDeparture(api: Api, target: Target): Promise<void> {
   const { node, name } = target;
-  console.error(`${CONTINUES} To see the progress: sealgate cluster; ${cancelHint('drain', name)}`);
+  console.error(`${INTERRUPT_NOTE} To see the progress: sealgate cluster; ${cancelHint('drain', name)}`);
   const report = progressReporter();
   for (; ; await sleep(DEPARTURE_POLL_MS)) {
     const status = await withRetries(() => api.cluster.status.query());
@@ -263,13 +273,13 @@ function throwIfAbandoned({ node, name }: Target, { departure }: Status): void {
 
 const describeDrain = (
   name: string,
-  { left, inLine, queued, held, handedOver, waitsFor }: Output<'cluster.draining'>,
+  { left, inLine: processing, queued, held, handedOver, waitsFor }: Output<'cluster.draining'>,
 ): string =>
-  `${name}: ${left} messages left (${inLine} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${waitsFor && `; ${waitsFor}`}`;
+  `${name}: ${left} messages left (${processing} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${waitsFor && `; ${waitsFor}`}`;
 
-function replacementSteps({ steps, node, name, spare }: Output<'cluster.replacePlan'>): string[] {
+function replacementSteps({ steps, node, name, spare: successor }: Output<'cluster.replacePlan'>): string[] {
   const texts = {
-    spare: `${spare} has already joined and replaces ${name}`,
+    spare: `${successor} has already joined and replaces ${name}`,
     token: 'a join token is created, and the cluster waits until the new gateway has joined and caught up',
     out: `${name} (${node}) is removed permanently`,
     free: `${name} (${node}) is removed; meanwhile one gateway votes, and the other is its standby`,
@@ -279,21 +289,21 @@ function replacementSteps({ steps, node, name, spare }: Output<'cluster.replaceP
   return steps.map((step) => texts[step]);
 }
 
-export function describeReplacement({ name, reason, now }: Replacement): string {
-  const stage = describeStage(now);
+export function describeReplacement({ name, reason, now: progress }: Replacement): string {
+  const stage = describeStage(progress);
   return `${name} is being replaced (${reason})${stage && `: ${stage}`}; ${cancelHint('replace', name)}`;
 }
 
-function describeStage(now: Replacement['now']): string {
-  switch (now.stage) {
+function describeStage(progress: Replacement['now']): string {
+  switch (progress.stage) {
     case 'token':
-      return `waiting for the new ${now.joins}`;
+      return `waiting for the new ${progress.joins}`;
     case 'starts':
-      return `${now.name} has joined and has not started yet`;
+      return `${progress.name} has joined and has not started yet`;
     case 'catches-up':
-      return `${now.name} is catching up, ${now.behind ?? 'all'} events left`;
+      return `${progress.name} is catching up, ${progress.behind ?? 'all'} events left`;
     case 'votes':
-      return now.waitsFor || `${now.there} of ${now.count} vote`;
+      return progress.waitsFor || `${progress.there} of ${progress.count} vote`;
     case 'remove':
     case 'done':
       return '';
@@ -308,13 +318,15 @@ async function followReplacement(api: Api, reason: string): Promise<void> {
     const status = await withRetries(() => api.cluster.status.query());
     const { replacement } = status;
     if (!replacement) return reportEnd(status, previous);
-    const { now } = replacement;
-    if (now.stage === 'token' && previous?.now.stage !== 'token') {
-      const token = await withRetries(() => api.cluster.token.mutate({ role: now.joins, reason }));
-      console.error(`on the new machine: ${joinCommandLine(now.joins, token)}`);
+    const { now: progress } = replacement;
+    if (progress.stage === 'token' && previous?.now.stage !== 'token') {
+      const token = await withRetries(() => api.cluster.token.mutate({ role: progress.joins, reason }));
+      console.error(`on the new machine: ${joinCommandLine(progress.joins, token)}`);
     }
     previous = replacement;
-    report(now.stage === 'remove' ? await describeRemoval(api, status, replacement) : describeStage(now));
+    report(
+      progress.stage === 'remove' ? await describeRemoval(api, status, replacement) : describeStage(progress),
+    );
   }
 }
 

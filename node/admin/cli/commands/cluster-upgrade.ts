@@ -105,14 +105,25 @@ const witnessSteps = (witnesses: readonly string[], version: string): Lines =>
       `the witness ${name} is upgraded manually, after the gateways: install ${version} there and start it again`,
   );
 
-function formatPlan({ version, offers, turns, witnesses, obstacles }: Output<'upgrade.plan'>): Lines {
-  const steps = turns.map(({ name, runs, drain, byHand, pausesChanges }, i) => {
-    const install = byHand ? `you install ${version} on its machine when prompted` : `installs ${version}`;
-    return `${i + 1}. ${name} (${runs || 'not responding'}) ${DRAINS[drain]}; ${install}${pausesChanges ? '; changes may have to wait while it restarts' : ''}`;
-  });
-  const plan = turns.length === 0 ? `all gateways run ${version}` : [steps, witnessSteps(witnesses, version)];
+function formatPlan({
+  version,
+  offers: availableVersions,
+  turns: gatewayPlans,
+  witnesses,
+  obstacles,
+}: Output<'upgrade.plan'>): Lines {
+  const steps = gatewayPlans.map(
+    ({ name, runs: currentVersion, drain, byHand: isManual, pausesChanges }, i) => {
+      const install = isManual
+        ? `you install ${version} on its machine when prompted`
+        : `installs ${version}`;
+      return `${i + 1}. ${name} (${currentVersion || 'not responding'}) ${DRAINS[drain]}; ${install}${pausesChanges ? '; changes may have to wait while it restarts' : ''}`;
+    },
+  );
+  const plan =
+    gatewayPlans.length === 0 ? `all gateways run ${version}` : [steps, witnessSteps(witnesses, version)];
   return [
-    `available: ${offers.join(', ') || 'no newer version'}`,
+    `available: ${availableVersions.join(', ') || 'no newer version'}`,
     version === '' ? 'give the version if you install it manually' : plan,
     indent('!  ', obstacles),
   ];
@@ -124,7 +135,7 @@ function describeUpgrade({
   gateways,
   done,
   step,
-  byHand,
+  byHand: isManual,
   detail,
 }: NonNullable<Status['upgrade']>): string {
   const name = gateways[done];
@@ -140,17 +151,17 @@ function describeUpgrade({
         detail === ''
           ? `install version ${version} on ${name} now, and start it again`
           : `${name} waits for version ${version}`;
-      return `${done + 1} of ${gateways.length}: ${step === 'install' && byHand ? manualStep : `${name} ${STEPS[step]}`}${detail && ` (${detail})`}`;
+      return `${done + 1} of ${gateways.length}: ${step === 'install' && isManual ? manualStep : `${name} ${STEPS[step]}`}${detail && ` (${detail})`}`;
     }
   }
 }
 
-const formatStatus = ({ gateways, witnesses, upgrade, leftOut }: Status): Lines => [
+const formatStatus = ({ gateways, witnesses, upgrade, leftOut: skipped }: Status): Lines => [
   table(gateways, { gateway: (g) => g.name, version: (g) => g.version }),
   upgrade && [
     `started ${formatTime(upgrade.begunAtMs)} by ${upgrade.actor} (${upgrade.reason})`,
     describeUpgrade(upgrade),
     upgrade.state === 'complete' && witnessSteps(witnesses, upgrade.version),
   ],
-  leftOut.map((name) => `!  ${name} was skipped, and runs an older version: start the upgrade again`),
+  skipped.map((name) => `!  ${name} was skipped, and runs an older version: start the upgrade again`),
 ];

@@ -214,8 +214,8 @@ function formatStatus(status: Status): Lines {
     indent('!  ', warningsOf(status)),
     indent('   ', status.advice),
     status.divergences.map(
-      (one) =>
-        `!  ${one.node} kept ${one.events} events of generation ${one.generation} from position ${one.from} on, outside the log`,
+      (divergence) =>
+        `!  ${divergence.node} kept ${divergence.events} events of generation ${divergence.generation} from position ${divergence.from} on, outside the log`,
     ),
   ];
 }

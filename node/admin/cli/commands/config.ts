@@ -69,14 +69,14 @@ export const commands: Commands = {
       const { file = '', ignored = [], warnings = [] } = settings;
       for (const part of TLS_PARTS) configuredCertificate(settings, part);
       const problems = flatten([
-        ignored.map(({ place, problem }) => `${place}: ${problem}`),
+        ignored.map(({ place: location, problem }) => `${location}: ${problem}`),
         fileProblems(settings),
         hsmProblems(settings),
         sandboxProblems(settings),
       ]);
       const findings = [
         ...problems,
-        ...warnings.map(({ place, problem }) => `${place}: warning: ${problem}`),
+        ...warnings.map(({ place: location, problem }) => `${location}: warning: ${problem}`),
       ];
       print(
         { file, ignored, warnings },

@@ -90,14 +90,14 @@ export const commands: Commands = {
         anyway: force,
         reason: dryRun ? 'dry run' : need(reason, 'reason'),
       });
-      const { done, problems, missed } = result;
-      const isClean = problems.length + missed.length === 0;
+      const { done, problems, missed: wouldReject } = result;
+      const isClean = problems.length + wouldReject.length === 0;
       print(
         result,
         problems.map((problem) => formatProblem(file, problem)),
-        missed.length > 0 && [
+        wouldReject.length > 0 && [
           'These messages from the last 7 days would have been rejected:',
-          missed.map(({ peer, listener, rule, refusal, mails, lastAtMs }) =>
+          wouldReject.map(({ peer, listener, rule, refusal, mails, lastAtMs }) =>
             printable(
               `  ${peer} on ${listener}: ${plural(mails, 'message')}, most recently ${formatTime(lastAtMs)} UTC; the rule "${rule}" would reply: ${refusal}`,
             ),
@@ -145,8 +145,8 @@ export const commands: Commands = {
                 `  ${step === 'connect' ? 'connection' : step}: ${refusal ? `rejected, ${refusal}` : 'accepted'}`,
             ),
             dns.map(
-              ({ check, then }) =>
-                `  DNS check that ${DNS_CHECKS[check]}; if not: ${then === 'later' ? '450' : '550'}`,
+              ({ check, then: action }) =>
+                `  DNS check that ${DNS_CHECKS[check]}; if not: ${action === 'later' ? '450' : '550'}`,
             ),
           ),
         ),

@@ -133,7 +133,7 @@ export const commands: Commands = {
     args: { name },
     async run({ api, print }, { name }) {
       const result = await api.directories.test.mutate({ settings: await getSettings(api, name) });
-      const { servers, people: users, groups, notAsked } = result;
+      const { servers, people: users, groups, notAsked: skippedReferrals } = result;
       print(
         result,
         singleLines(
@@ -145,7 +145,7 @@ export const commands: Commands = {
             users.map(({ address, isDisabled }) => `  ${address}${isDisabled ? ' (account disabled)' : ''}`),
           ],
           groups.length > 0 && `Some of its groups: ${joinNames(groups)}`,
-          formatReferrals(notAsked),
+          formatReferrals(skippedReferrals),
         ),
       );
       return servers.every(({ finding }) => finding === 'well');
@@ -237,11 +237,11 @@ function describeState({ settings, isStarted, condition }: Directory): string {
     return `unavailable since ${formatTime(condition.since)}: ${condition.why}`;
   if (condition.kind === 'halted')
     return `halted: ${flatten([condition.reasons.map(describeHalt), endsRule(condition.reasons) && 'change the rule first']).join('; ')}`;
-  const { unwritten, doubts } = condition;
-  const state = unwritten === undefined ? 'ok' : `read, but certificates cannot be written: ${unwritten}`;
-  return doubts === undefined
+  const { unwritten: writeError, doubts: uncertainMembers } = condition;
+  const state = writeError === undefined ? 'ok' : `read, but certificates cannot be written: ${writeError}`;
+  return uncertainMembers === undefined
     ? state
-    : `${state}; ${plural(doubts, 'member')} in doubt: sealgate directories preview ${settings.name}`;
+    : `${state}; ${plural(uncertainMembers, 'member')} in doubt: sealgate directories preview ${settings.name}`;
 }
 
 const FINDINGS: Readonly<Record<Output<'directories.test'>['servers'][number]['finding'], string>> = {
@@ -273,7 +273,7 @@ const formatSync = ({
   seats,
   certificates,
   published,
-  notAsked,
+  notAsked: skippedReferrals,
 }: SyncPreview): Lines =>
   singleLines(
     formatImport(users),
@@ -302,5 +302,5 @@ const formatSync = ({
       ),
     ],
     published && ['Certificates of the gateway in the directory:', formatPublication(published)],
-    formatReferrals(notAsked),
+    formatReferrals(skippedReferrals),
   );

@@ -146,9 +146,9 @@ export const commands: Commands = {
     summary: 'Stop trusting a key, given by its SHA-256, a file or the key itself',
     details: NEEDS_OFFICER,
     args: { words: variadicArg('FINGERPRINT') },
-    async run({ settings, print }, { words }) {
+    async run({ settings, print }, { words: parts }) {
       const token = tokenOf(settings);
-      const sha256 = typedFingerprint(words.join('')) ?? keyFingerprint(readPublicKey(words.join(' ')));
+      const sha256 = typedFingerprint(parts.join('')) ?? keyFingerprint(readPublicKey(parts.join(' ')));
       const wasTrusted = await asOfficer(sha256, ({ distrustKey }, pin) => distrustKey(token, pin, sha256));
       if (!wasTrusted)
         throw new CommandFailed('The token does not trust this key: see `sealgate hsm trusted`.');
@@ -167,10 +167,10 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const result = await fetchHsmKeys(api);
-      const { residence, keys, use } = result;
+      const { residence: keyKinds, keys, use } = result;
       print(
         result,
-        formatKeyKinds(residence),
+        formatKeyKinds(keyKinds),
         keys.length > 0 &&
           table(keys, {
             key: (k) => k.keyId,
@@ -191,11 +191,11 @@ export const commands: Commands = {
     summary: "Search this gateway's token for the keys of other gateways",
     async run({ api, print }) {
       const result = await api.residentKeys.find.mutate(); // legacy name
-      const { added, lacking, withdrawn } = result;
+      const { added, lacking: missingCount, withdrawn } = result;
       print(
         result,
         `this gateway can use ${plural(added, 'more key')}`,
-        lacking > 0 && `its token lacks ${plural(lacking, 'key')} of other gateways`,
+        missingCount > 0 && `its token lacks ${plural(missingCount, 'key')} of other gateways`,
         withdrawn > 0 &&
           `!  its token no longer has ${plural(withdrawn, 'key')} that it had: sealgate hsm keys`,
       );

@@ -23,17 +23,17 @@ const PLANS = {
 
 /** What must be done before the key can move into the tokens. */
 export const missingSteps = ({ missing }: MasterKey): string[] =>
-  missing.map(({ gateway, trust, lacks, givesKeyAway }) => {
+  missing.map(({ gateway, trust, lacks: missingFeature, givesKeyAway: exposesKey }) => {
     if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust ${trust.key}`;
-    if (givesKeyAway)
-      return `on ${gateway}: its token ignores ${lacks}, so anyone with the PIN could extract the cluster key; use another token`;
-    if (lacks)
-      return `on ${gateway}: its token lacks ${lacks}; allow that in the device and restart the gateway, or use another token`;
+    if (exposesKey)
+      return `on ${gateway}: its token ignores ${missingFeature}, so anyone with the PIN could extract the cluster key; use another token`;
+    if (missingFeature)
+      return `on ${gateway}: its token lacks ${missingFeature}; allow that in the device and restart the gateway, or use another token`;
     return `on ${gateway}: its token is not ready, or has not been announced to the other gateways yet: sealgate hsm status`;
   });
 
-function describeLocation({ home, move }: MasterKey): Lines {
-  const location = `the cluster key is stored in ${home === 'token' ? 'the HSMs' : 'files on the gateways'}`;
+function describeLocation({ home: store, move }: MasterKey): Lines {
+  const location = `the cluster key is stored in ${store === 'token' ? 'the HSMs' : 'files on the gateways'}`;
   if (!move) return location;
   const { progress, problem } = move;
   return [

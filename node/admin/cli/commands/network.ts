@@ -77,9 +77,9 @@ export const commands: Commands = {
         `host name     ${state.hostname}`,
         `DNS           ${state.dns.servers.join(', ')}${state.dns.search.map((domain) => `, search ${domain}`).join('')}`,
         `time servers  ${state.timeServers.join(', ') || 'system default'}`,
-        state.interfaces.map(({ name, mac, isUp, dhcp, addresses, routes, given }) => [
+        state.interfaces.map(({ name, mac, isUp, dhcp, addresses, routes, given: assignedAddresses }) => [
           `${name}  ${mac}  ${isUp ? 'up' : 'down'}${dhcp ? '  DHCP' : ''}`,
-          indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), given]),
+          indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), assignedAddresses]),
         ]),
         readOnly && READ_ONLY[readOnly],
         trial

@@ -113,25 +113,25 @@ const formatDecision = (decision: Decision): Lines => [
   decision.reasons.map((evaluation) => formatRuleEvaluation({ ...evaluation, holds: evaluation.matched })),
 ];
 
-const mark = (holds: boolean): string => (holds ? '✓' : '·');
+const matchSymbol = (isMatch: boolean): string => (isMatch ? '✓' : '·');
 
 /** A rule with each of its conditions and the value that it was tested against. */
 export const formatRuleEvaluation = ({
   rule,
-  holds,
+  holds: isMatch,
   when,
 }: Pick<EvaluatedRule, 'rule' | 'holds' | 'when'>): Lines => [
-  `  ${mark(holds)} ${rule}: ${holds ? 'matches' : 'does not match'}`,
+  `  ${matchSymbol(isMatch)} ${rule}: ${isMatch ? 'matches' : 'does not match'}`,
   indent('      ', formatCondition(when)),
 ];
 
 function formatCondition(node: EvaluatedRule['when']): Lines {
   if ('members' in node)
-    return [`${mark(node.holds)} ${node.group}`, indent('  ', node.members.map(formatCondition))];
-  const { condition, holds, saw } = node;
+    return [`${matchSymbol(node.holds)} ${node.group}`, indent('  ', node.members.map(formatCondition))];
+  const { condition, holds: isMatch, saw: actualValue } = node;
   const [kind, expected] = Object.entries(condition)[0] ?? [];
   const text = typeof expected === 'object' ? JSON.stringify(expected) : String(expected);
   return printable(
-    `${mark(holds)} ${kind}: ${text}${'always' in condition ? '' : ` (found: ${saw || 'nothing'})`}`,
+    `${matchSymbol(isMatch)} ${kind}: ${text}${'always' in condition ? '' : ` (found: ${actualValue || 'nothing'})`}`,
   );
 }

@@ -75,8 +75,8 @@ export const commands: Commands = {
       const loss = lossIn('value' in yaml ? yaml.value : null);
       if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
       const result = await api.policy.checkSource.mutate({ source });
-      const { book, problems, doubts } = result;
-      const findings = [...problems, ...doubts].map((problem) => formatProblem(file, problem));
+      const { book, problems, doubts: warnings } = result;
+      const findings = [...problems, ...warnings].map((problem) => formatProblem(file, problem));
       // A condition that can never match does not prevent saving, but it fails a dry run.
       if (problems.length > 0 || (dryRun && findings.length > 0)) {
         print(result, findings);
@@ -86,7 +86,7 @@ export const commands: Commands = {
       if (book && !dryRun) await api.policy.saveDraft.mutate({ organisation, book, version });
       const gaps = book ? coverageGaps(book) : [];
       print(
-        { saved: !dryRun, gaps, doubts },
+        { saved: !dryRun, gaps, doubts: warnings },
         dryRun ? 'valid' : 'saved as draft',
         findings,
         gaps.map(describeGap),
@@ -229,11 +229,11 @@ function formatComparison({
   changed,
   groups,
   unknown,
-  silent,
-  keptDays,
+  silent: unreachable,
+  keptDays: retentionDays,
 }: Comparison): Lines {
   const empty =
-    keptDays === 0
+    retentionDays === 0
       ? 'Decisions are not recorded (protect.decisionsKeptDays is 0).'
       : 'No messages have been processed yet.';
   return [
@@ -251,7 +251,7 @@ function formatComparison({
       (one) =>
         `!  ${plural(one.recipients, 'recipient')}: unknown, because ${describeMissingFact(one.asked)}`,
     ),
-    silent.map((name) => `!  ${name} is not responding: its messages are missing here.`),
+    unreachable.map((name) => `!  ${name} is not responding: its messages are missing here.`),
   ];
 }
 

@@ -35,7 +35,7 @@ const SCREEN_ROWS = 500;
 const allGateways = flag('Include the other gateways of the cluster');
 const bounceText = option('TEXT', 'Explanation to include in the bounce', '');
 
-const unreachable = (name: string): string =>
+const describeUnreachable = (name: string): string =>
   `!  ${name} is not responding: its messages are listed only after another gateway has taken them over.`;
 
 /** Fetches the rows of the queue or the quarantine, with notes on what is missing from them. */
@@ -48,8 +48,8 @@ async function fetchMessages<Result extends Output<'queue.heldEverywhere' | 'que
   );
   const gaps = flatten([
     isTruncated && pageFooter({ rows, total: pages[0]?.total ?? 0 }),
-    pages.map(({ silent, partial }) => [
-      silent.map(unreachable),
+    pages.map(({ silent: unreachableGateways, partial }) => [
+      unreachableGateways.map(describeUnreachable),
       partial.map((name) => `!  ${name} runs an earlier version: only its oldest 500 messages are listed.`),
     ]),
   ]);
@@ -69,11 +69,11 @@ const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
 async function listLocalQueue({ api, print }: CommandContext, all: boolean): Promise<void> {
   const rows = await api.queue.list.query();
   const { status } = await api.status.overview.query();
-  const shown = all ? rows : rows.slice(0, SCREEN_ROWS);
+  const visibleRows = all ? rows : rows.slice(0, SCREEN_ROWS);
   print(
     rows,
-    table(shown, QUEUE_COLUMNS),
-    shown.length < rows.length && pageFooter({ rows: shown, total: rows.length }),
+    table(visibleRows, QUEUE_COLUMNS),
+    visibleRows.length < rows.length && pageFooter({ rows: visibleRows, total: rows.length }),
     status.line.waits.map(
       ({ mails, reason }) =>
         `!  ${plural(mails, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
@@ -207,7 +207,11 @@ export const commands: Commands = {
       if (input.byDomain) {
         if (input.sort || input.descending)
           throw new UsageError('--by-domain always sorts by the number of messages');
-        const { domains, hasMoreDomains, silent } = await api.queue.queuedEverywhere.query({
+        const {
+          domains,
+          hasMoreDomains,
+          silent: unreachableGateways,
+        } = await api.queue.queuedEverywhere.query({
           ...filters,
           limit: 1,
         });
@@ -220,7 +224,7 @@ export const commands: Commands = {
         });
         const gaps = flatten([
           hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
-          silent.map(unreachable),
+          unreachableGateways.map(describeUnreachable),
         ]);
         return printRows(context, domains, lines, gaps);
       }

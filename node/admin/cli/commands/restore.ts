@@ -60,7 +60,7 @@ const KEY_CHECKS: Readonly<Record<RestoreTestResult['key'], string>> = {
   none: 'there is no private key to test',
 };
 
-export const describeProof = ({ position, mails, key }: RestoreTestResult): string =>
+export const describeRestoreTest = ({ position, mails, key }: RestoreTestResult): string =>
   `log verified up to event ${position}, ${KEY_CHECKS[key]}, ${plural(mails, 'undelivered message')}`;
 
 const loadRestorer = () => import('#node/admin/backup/restore-backup.ts');
@@ -152,10 +152,13 @@ async function selectBackup(
   );
 }
 
-const describeBackup = ({ manifest, signer, proof }: VerifiedBackup, request: RestoreRequest): Lines => [
+const describeBackup = (
+  { manifest, signer, proof: testResult }: VerifiedBackup,
+  request: RestoreRequest,
+): Lines => [
   `Backup of ${manifest.gateway} (${manifest.hostname}), made ${formatTime(manifest.madeAtMs)} UTC by Sealgate ${manifest.version}`,
   `Signed by ${signer}${request.signer === null ? ': compare this with your notes. Anyone can encrypt a file to your public key.' : ', as expected.'}`,
-  `Tested: ${describeProof(proof)}.`,
+  `Tested: ${describeRestoreTest(testResult)}.`,
   manifest.leftOut.map(
     ({ entry, path }) => `Not in the backup; restore it separately: ${path} (${entry.join('.')})`,
   ),

@@ -96,10 +96,10 @@ export const commands: Commands = {
   }),
 };
 
-function describeMatch({ row, pattern, passedOver }: RouteExplanation): string {
+function describeMatch({ row, pattern, passedOver: shadowedRows }: RouteExplanation): string {
   if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;
-  const rows = passedOver.join(', ');
-  const others = passedOver.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
+  const rows = shadowedRows.join(', ');
+  const others = shadowedRows.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
   return `row ${row} of send.routes matches: ${pattern}${rows && ` (${others}; the first match wins)`}`;
 }
 
@@ -149,18 +149,18 @@ const MECHANISMS = { dane: 'DANE', 'mta-sts': 'MTA-STS', '': '-' };
 
 function formatCheck({
   domain,
-  safety,
+  safety: securityLevel,
   route,
-  isSigned,
+  isSigned: hasDnssec,
   mtaSts,
   problem,
   hosts,
   reports,
 }: Output<'tlsOut.check'>): Lines {
-  const summary = `Mail to ${domain} is sent ${SECURITY[safety]}.`;
+  const summary = `Mail to ${domain} is sent ${SECURITY[securityLevel]}.`;
   if (route)
     return [summary, `The mailer table sends it to ${route.host}:${route.port}, tls: ${route.level}.`];
-  const dane = isSigned
+  const dane = hasDnssec
     ? 'the names of the mail servers are protected by DNSSEC'
     : 'not possible: the resolver finds no DNSSEC signatures';
   return [
@@ -173,7 +173,7 @@ function formatCheck({
       by: (h) => MECHANISMS[h.by],
     }),
     '',
-    `DANE     ${isSigned === null ? 'off: no validating resolver is configured (send.resolver)' : dane}`,
+    `DANE     ${hasDnssec === null ? 'off: no validating resolver is configured (send.resolver)' : dane}`,
     `MTA-STS  ${mtaSts ? `${mtaSts.mode}, for ${mtaSts.mx.join(' ')}, ${mtaSts.days} days` : 'no policy'}`,
     `Reports  ${reports.join(' ') || 'not requested'}`,
   ];

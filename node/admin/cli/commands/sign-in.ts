@@ -93,8 +93,12 @@ export const commands: Commands = {
         secret: secretFile && readPasswordFile(secretFile),
         trust: trust && readCaFile(trust),
       });
-      const returns = pages.map((page) => `${new URL(page).origin}/sign-in/return`);
-      print({ returns }, 'done; the provider must allow these redirect addresses:', returns);
+      const redirectUris = pages.map((page) => `${new URL(page).origin}/sign-in/return`);
+      print(
+        { returns: redirectUris },
+        'done; the provider must allow these redirect addresses:',
+        redirectUris,
+      );
     },
   }),
 

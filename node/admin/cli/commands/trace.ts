@@ -78,7 +78,12 @@ export const commands: Commands = {
       const rows = order?.endsWith('atMs') ? result.rows : sortedRows(result.rows, order);
       const gaps = flatten([
         result.isTruncated && `the ${isOldestFirst ? 'oldest' : 'newest'} ${rows.length}; ${ALL_HINT}`,
-        indent('!  ', result.pages.flatMap(({ silent }) => silent).map(describeUnreachable)),
+        indent(
+          '!  ',
+          result.pages
+            .flatMap(({ silent: unreachableGateways }) => unreachableGateways)
+            .map(describeUnreachable),
+        ),
       ]);
       const lines = table(rows, {
         id: (r) => r.spoolId,
@@ -100,8 +105,8 @@ async function showMessage(
   spoolId: string,
   isReplay: boolean,
 ): Promise<boolean> {
-  const { mail, silent } = await api.mails.get.query({ spoolId });
-  const unreachable = silent.map(describeUnreachable);
+  const { mail, silent: unreachableGateways } = await api.mails.get.query({ spoolId });
+  const unreachable = unreachableGateways.map(describeUnreachable);
   if (!mail) throw new CommandFailed([`No message has the ID ${spoolId}.`, ...unreachable].join(' '));
   if (!isReplay) {
     print(mail, formatTrace(mail), indent('!  ', unreachable));
@@ -152,14 +157,15 @@ const DECISIONS = {
 
 function formatTrace(trace: Trace): Lines {
   const { session, decision } = trace;
-  const proof = session?.device
+  const authentication = session?.device
     ? `, authenticated by ${session.device.provenBy}: ${session.device.name}`
     : session?.cloud
       ? `, authenticated as ${session.cloud}`
       : '';
   const head = [
     `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${formatState(trace.state)}`,
-    session && `received on ${session.listener} (${session.zone}) from ${session.peerAddress}${proof}`,
+    session &&
+      `received on ${session.listener} (${session.zone}) from ${session.peerAddress}${authentication}`,
     trace.gateways.length > 0 && `on ${formatGateways(trace)}`,
     trace.looks.map(({ atMs, by }) => `${formatTime(atMs)} decision replayed by ${formatActor(by)}`),
   ];
@@ -251,13 +257,13 @@ function formatStep({
   what,
   recipients,
   host,
-  answer,
+  answer: response,
   by,
   reason,
 }: Trace['timeline'][number]): string {
   const elapsed = `+${(afterMs / 1000).toFixed(1)} s`.padStart(10);
   const actor = by && ` by ${formatActor(by)}${reason && `: ${reason}`}`;
-  const reply = [host, printable(formatFailure(answer))].filter(Boolean).join(' ');
+  const reply = [host, printable(formatFailure(response))].filter(Boolean).join(' ');
   const to = what === 'received' ? '' : `  (${recipients.join(', ')})`;
   return `${formatTime(atMs)} ${elapsed}  ${STEPS[what]}${actor}${reply && `: ${reply}`}${to}`;
 }
@@ -270,20 +276,24 @@ const DIFFERENCES = {
   trace: 'trace',
 };
 
-const formatReplay = ({ recipients, missing, silent }: Output<'decisions.replay'>): Lines => [
-  recipients.map((one) => [
-    `${one.recipient}: ${formatResult(one)}`,
-    `  decided ${formatTime(one.atMs)}${one.gateway && ` on ${one.gateway}`}, log position ${one.position}, rules from position ${one.ruleBook.position}`,
-    one.differences.length === 0
+const formatReplay = ({
+  recipients,
+  missing,
+  silent: unreachableGateways,
+}: Output<'decisions.replay'>): Lines => [
+  recipients.map((result) => [
+    `${result.recipient}: ${formatResult(result)}`,
+    `  decided ${formatTime(result.atMs)}${result.gateway && ` on ${result.gateway}`}, log position ${result.position}, rules from position ${result.ruleBook.position}`,
+    result.differences.length === 0
       ? '  replayed: the same decision'
       : '!  replayed: NOT the same decision. This is a bug in the gateway',
-    one.differences.map(({ what, before, now }) => [
+    result.differences.map(({ what, before, now }) => [
       `!  ${DIFFERENCES[what]} before: ${printable(before)}`,
       `!  ${DIFFERENCES[what]} now:    ${printable(now)}`,
     ]),
-    indent('  ', one.reasons),
-    one.asked.map(formatRuleEvaluation),
+    indent('  ', result.reasons),
+    result.asked.map(formatRuleEvaluation),
   ]),
   missing.map((recipient) => `${recipient}: this decision was not recorded, or its record no longer exists`),
-  silent.map((name) => `!  ${name} is not responding: its records are missing here.`),
+  unreachableGateways.map((name) => `!  ${name} is not responding: its records are missing here.`),
 ];

@@ -71,13 +71,13 @@ export const importCommands: Commands = {
     },
     async run(context, input) {
       const { groups, columns, follow } = input;
-      const { base64, notAsked } = await context.api.directory.read.mutate({
+      const { base64, notAsked: skippedReferrals } = await context.api.directory.read.mutate({
         ...connection(input),
         what: groups ? 'groups' : 'people',
         columns,
         follow,
       });
-      return importList(context, base64, input, formatReferrals(notAsked));
+      return importList(context, base64, input, formatReferrals(skippedReferrals));
     },
   }),
 
@@ -178,17 +178,28 @@ const formatCycle = (groups: readonly string[]): string =>
   `circular groups: ${[...groups, groups[0]].join(' > ')}`;
 
 export function formatImport(preview: Output<'directory.preview'>): Lines {
-  const { list, kind, added, changed, gone, losing, problems, attributes, leftOut, sample, withoutAddress } =
-    preview;
+  const {
+    list,
+    kind,
+    added,
+    changed,
+    gone: removed,
+    losing,
+    problems,
+    attributes,
+    leftOut: skippedColumns,
+    sample,
+    withoutAddress,
+  } = preview;
   return singleLines(
-    `List ${list}: ${plural(preview.size, kind === 'people' ? 'user' : 'member')} (${preview.sizeBefore} before): ${added.count} new, ${changed.count} changed, ${gone.count} removed`,
+    `List ${list}: ${plural(preview.size, kind === 'people' ? 'user' : 'member')} (${preview.sizeBefore} before): ${added.count} new, ${changed.count} changed, ${removed.count} removed`,
     attributes.length > 0 && `Attributes: ${attributes.join(', ')}`,
-    leftOut.length > 0 && `Columns not imported: ${leftOut.join(', ')} (use --columns)`,
+    skippedColumns.length > 0 && `Columns not imported: ${skippedColumns.join(', ')} (use --columns)`,
     sample !== null && `Read as ${preview.encoding}: is "${sample}" right? If not, use --encoding`,
     withoutAddress > 0 && `${plural(withoutAddress, 'line')} without an email address`,
     sampleLines(changed, 'changed', ({ name, what }) => `${name}  ${what}`),
-    sampleLines(gone, 'removed'),
-    losing.count > gone.count &&
+    sampleLines(removed, 'removed'),
+    losing.count > removed.count &&
       `${losing.count} are removed, or lose a group or an attribute without a replacement`,
     sampleLines(problems, 'skipped', ({ line, message }) => `line ${line}: ${message}`),
     indent('rule  ', preview.idleRules),

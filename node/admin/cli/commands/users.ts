@@ -187,17 +187,17 @@ function describeCondition(condition: User['rules'][number]['condition']): strin
   return `${name} of the ${of} is ${either(matches)}`;
 }
 
-function formatSource({ kind, name, atMs, silence }: User['sources'][number]): string {
+function formatSource({ kind, name, atMs, silence: outageReason }: User['sources'][number]): string {
   const time = atMs === null ? '' : `, ${kind === 'list' ? 'changed' : 'queried'} ${formatTime(atMs)}`;
-  return `from the ${kind} ${name}${time}${silence && `, now unavailable: ${silence}`}`;
+  return `from the ${kind} ${name}${time}${outageReason && `, now unavailable: ${outageReason}`}`;
 }
 
 function formatErasure({
   address,
   isPossible,
-  goes,
+  goes: toErase,
   remains,
-  follows,
+  follows: consequences,
   otherAddresses,
   waiting,
 }: Output<'erasure.preview'>): Lines {
@@ -209,10 +209,10 @@ function formatErasure({
       section('May still exist:', remains.map(remainsLine)),
     ];
   return [
-    section('Will be erased:', goes.map(erasedLine)),
+    section('Will be erased:', toErase.map(erasedLine)),
     section(
       'Consequences:',
-      follows.map((code) => CONSEQUENCES[code]),
+      consequences.map((code) => CONSEQUENCES[code]),
     ),
     section('Will remain:', remains.map(remainsLine)),
     section('Other addresses of this user, to be erased separately:', otherAddresses),

@@ -14,18 +14,18 @@ const OTHERS_WRITE = 0o022;
 export function refuseForeignProgram({ file }: Pick<Settings, 'file'>, path: string): void {
   if (process.getuid?.() !== 0 || file !== PACKAGE_SETTINGS || !path.includes('/') || !existsSync(path))
     return;
-  const open = [path, realpathSync(path)].flatMap(withFolders).find((part) => {
+  const writablePath = [path, realpathSync(path)].flatMap(withAncestors).find((part) => {
     const { uid, mode } = statSync(part);
     return uid !== 0 || (mode & OTHERS_WRITE) !== 0;
   });
-  if (open !== undefined)
+  if (writablePath !== undefined)
     throw new CommandFailed(
-      `Refusing to run ${path} as root, because another user can modify ${open}. Install it under /usr or /opt.`,
+      `Refusing to run ${path} as root, because another user can modify ${writablePath}. Install it under /usr or /opt.`,
     );
 }
 
-const withFolders = (path: string): string[] =>
-  dirname(path) === path ? [path] : [path, ...withFolders(dirname(path))];
+const withAncestors = (path: string): string[] =>
+  dirname(path) === path ? [path] : [path, ...withAncestors(dirname(path))];
 
 /** Drops root's privileges to those of the folder's owner, so that a symbolic link in it cannot reach another user's files. */
 export function asOwnerOf<T>(folder: string, work: () => T): T {

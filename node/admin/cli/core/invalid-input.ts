@@ -32,8 +32,8 @@ function requirement(constraint: Constraint, type: GivenValue['type']): string {
 /** Many options are named differently from their fields, so they are also recognised by their value. */
 function findGiven({ field, value }: RejectedValue, given: readonly GivenValue[]): GivenValue | undefined {
   const key = field.split('.').findLast((step) => !/^\d+$/.test(step));
-  const same = given.filter((one) => value !== undefined && [one.value].flat().includes(value));
-  return same.length === 1 ? same[0] : given.find((one) => one.key === key);
+  const matches = given.filter((one) => value !== undefined && [one.value].flat().includes(value));
+  return matches.length === 1 ? matches[0] : given.find((one) => one.key === key);
 }
 
 /** `--days must be at most 730`. Never repeats the value, which may be a password. */

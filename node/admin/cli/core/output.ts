@@ -43,10 +43,12 @@ export type Columns<Row> = Readonly<
 >;
 
 export function table<Row>(rows: readonly Row[], columns: Columns<NoInfer<Row>>): string[] {
-  const shown = Object.entries(columns).flatMap(([heading, cell]) => (cell ? [{ heading, cell }] : []));
+  const visibleColumns = Object.entries(columns).flatMap(([heading, cell]) =>
+    cell ? [{ heading, cell }] : [],
+  );
   return align([
-    shown.map(({ heading }) => heading),
-    ...rows.map((row) => shown.map(({ cell }) => String(cell(row) ?? '-'))),
+    visibleColumns.map(({ heading }) => heading),
+    ...rows.map((row) => visibleColumns.map(({ cell }) => String(cell(row) ?? '-'))),
   ]);
 }
 

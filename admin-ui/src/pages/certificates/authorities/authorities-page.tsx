@@ -101,6 +101,6 @@ function AuthorityState({ row }: { row: AuthorityRow }) {
   if (row.revoked) return <StatusBadge tone="bad">{t('authorities.state.revoked')}</StatusBadge>;
   if (row.key === 'away') return <StatusBadge tone="good">{t('authorities.state.away')}</StatusBadge>;
   if (row.issues.length === 0) return <StatusBadge tone="none">{t('authorities.state.rests')}</StatusBadge>;
-  const what = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
-  return <StatusBadge tone="good">{t(`authorities.state.${what}`)}</StatusBadge>;
+  const issuesFor = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
+  return <StatusBadge tone="good">{t(`authorities.state.${issuesFor}`)}</StatusBadge>;
 }

@@ -86,9 +86,9 @@ export function DomainKeysCard() {
 
 type SharedKey = SharedKeys['domains'][number]['keys'][number];
 
-function KeyItem({ shared, owner }: { shared: SharedKey; owner: string }) {
+function KeyItem({ shared: sharedKey, owner }: { shared: SharedKey; owner: string }) {
   const { t } = useTranslation();
-  const { id, technology, endsAtMs } = shared;
+  const { id, technology, endsAtMs } = sharedKey;
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
   const saving = useAction(async () => saveFile(await api.certificates.export.query({ id, format })));
   const name = t(`technology.${technology}`);

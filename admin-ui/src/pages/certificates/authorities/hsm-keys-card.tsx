@@ -30,20 +30,20 @@ export function HsmKeysCard() {
   );
 }
 
-function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
+function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }) {
   const { t } = useTranslation();
   const can = useCan();
   const [draft, setDraft] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
-  const shown = draft ?? residence;
-  const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
+  const selectedKinds = draft ?? savedKinds;
+  const isChanged = KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
   const singleCopyKeys = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
   const unreachableKeys = keys.filter(
     ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
   );
 
   const save = async (reason: string): Promise<void> => {
-    await api.residentKeys.choose.mutate({ ...shown, reason });
+    await api.residentKeys.choose.mutate({ ...selectedKinds, reason });
     toast(t('residentKeys.done'));
     setDraft(null);
   };
@@ -55,9 +55,9 @@ function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
           key={kind}
           label={t(`residentKeys.${kind}`)}
           description={t(`residentKeys.${kind}Hint`)}
-          checked={shown[kind]}
+          checked={selectedKinds[kind]}
           disabled={!can('residentKeys.choose')}
-          onChange={({ currentTarget: { checked } }) => setDraft({ ...shown, [kind]: checked })}
+          onChange={({ currentTarget: { checked } }) => setDraft({ ...selectedKinds, [kind]: checked })}
         />
       ))}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>

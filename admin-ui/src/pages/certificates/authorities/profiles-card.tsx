@@ -27,7 +27,7 @@ const POST_QUANTUM = [
 ] as const;
 /** For example, `ML-KEM-768 + ML-DSA-65`. */
 const keysText = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
-const DEFAULT: ProfileRow = {
+const DEFAULT_PROFILE: ProfileRow = {
   domain: '*',
   profile: { validityDays: 730, key: 'rsa-3072', certificates: 'two', organization: null },
 };
@@ -75,7 +75,7 @@ export function ProfilesCard() {
         />
         {canEdit && (
           <Group>
-            <SecondaryButton onClick={() => setEdited(DEFAULT)}>{t('profiles.add')}</SecondaryButton>
+            <SecondaryButton onClick={() => setEdited(DEFAULT_PROFILE)}>{t('profiles.add')}</SecondaryButton>
           </Group>
         )}
       </Stack>
@@ -112,7 +112,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
     organization: row.profile.organization ?? NO_ORGANIZATION,
   });
   const { domain, profile, organization } = form.values;
-  const isNamed = organization.name.trim() !== '';
+  const hasOrganization = organization.name.trim() !== '';
   return (
     <ReasonDialog
       title={t('profiles.title')}
@@ -120,7 +120,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
       action={t('profiles.save')}
       onClose={onClose}
       onConfirm={async (reason) => {
-        const changed = { ...profile, organization: isNamed ? organization : null };
+        const changed = { ...profile, organization: hasOrganization ? organization : null };
         await api.issuance.setProfile.mutate({ domain, profile: changed, reason });
       }}
       invalidates={[['profiles']]}
@@ -165,7 +165,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
         maxLength={64}
         {...form.field('organization.name')}
       />
-      {isNamed && (
+      {hasOrganization && (
         <Group grow align="flex-start">
           <TextInput
             label={t('profiles.registration')}

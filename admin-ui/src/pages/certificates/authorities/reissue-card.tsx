@@ -71,14 +71,14 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
 
 function Report({ progress }: { progress: ReissueProgress }) {
   const { t } = useTranslation();
-  const { state, done, people, afterFirst, cancelled, failed } = progress;
+  const { state, done, people, afterFirst: isPausedAfterFirstBatch, cancelled, failed } = progress;
   return (
     <>
       <div>
         <RowTitle mb={4}>{t(`reissue.state.${cancelled ? 'cancelled' : state}`, { done, people })}</RowTitle>
         <Progress value={people === 0 ? 100 : (100 * done) / people} aria-label={t('reissue.title')} />
       </div>
-      {afterFirst && <Notice tone="calm">{t('reissue.afterFirst')}</Notice>}
+      {isPausedAfterFirstBatch && <Notice tone="calm">{t('reissue.afterFirst')}</Notice>}
       {failed.length > 0 && (
         <Notice tone="warn" title={t('reissue.failed', { count: failed.length })}>
           {failed.map(({ address, why }) => (

@@ -19,7 +19,7 @@ const PASSWORD_CHARS_MIN = 12; // The server's minimum for this file.
 type Step = 'save' | 'remove' | 'lend';
 
 /** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
-export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
+export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();
   const [step, setStep] = useState<Step | null>(null);
@@ -37,9 +37,9 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
   };
   return (
     <Surface title={t('authorities.key.title')}>
-      <BodyText mb="md">{t(`authorities.key.${place}`)}</BodyText>
+      <BodyText mb="md">{t(`authorities.key.${keyLocation}`)}</BodyText>
       <Group>
-        {place === 'here' ? (
+        {keyLocation === 'here' ? (
           <>
             <SecondaryButton onClick={() => setStep('save')}>
               {t('authorities.key.save.action')}

@@ -33,7 +33,7 @@ export function UndecidedCard() {
     await api.authorities.decide.mutate({ id: row.id, trust, reason });
   };
   if (!query.data?.length) return null;
-  const shown = deciding?.trust ?? 'trusted';
+  const dialogTrust = deciding?.trust ?? 'trusted';
   return (
     <Surface title={t('undecided.title')} flush>
       <Hint px="md" pb="sm">
@@ -50,10 +50,10 @@ export function UndecidedCard() {
       />
       <ReasonDialog
         opened={deciding !== null}
-        {...dialogTexts(t, `undecided.${shown}`, { name: shortName(deciding?.row.name ?? '') })}
+        {...dialogTexts(t, `undecided.${dialogTrust}`, { name: shortName(deciding?.row.name ?? '') })}
         onClose={() => setDeciding(null)}
         onConfirm={decide}
-        success={t(`undecided.${shown}.done`)}
+        success={t(`undecided.${dialogTrust}.done`)}
         invalidates={[['authorities'], ['certificates']]}
       >
         {deciding && <Fingerprint id={deciding.row.id} />}

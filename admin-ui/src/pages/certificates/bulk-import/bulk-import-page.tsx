@@ -110,12 +110,12 @@ function UnfinishedImports() {
   );
 }
 
-function UploadProgress({ part }: { part: number }) {
+function UploadProgress({ part: fraction }: { part: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap={4}>
       <BodyText>{t('importMany.sending')}</BodyText>
-      <Progress value={part * 100} aria-label={t('importMany.sending')} />
+      <Progress value={fraction * 100} aria-label={t('importMany.sending')} />
     </Stack>
   );
 }
@@ -131,7 +131,7 @@ interface ReportProps {
 function Report({ job, fileName, children, onSave }: ReportProps) {
   const { t } = useTranslation();
   const isDone = job.state === 'done';
-  const hiddenCount = Object.values(job.counts).reduce((sum, count) => sum + count) - ENTRIES_SHOWN;
+  const hiddenCount = Object.values(job.counts).reduce((sum, count) => sum + count) - VISIBLE_ENTRIES_MAX;
   return (
     <Surface
       title={
@@ -171,16 +171,16 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
 type Entry = ImportJob['entries'][number];
 
 /** The number of entries displayed, rejected ones first. The downloadable report has them all. */
-const ENTRIES_SHOWN = 100;
+const VISIBLE_ENTRIES_MAX = 100;
 
 function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
   const { t } = useTranslation();
-  const isRefused = (entry: Entry): boolean => entry.outcome === 'refused';
-  const shown = [...entries.filter(isRefused), ...entries.filter((entry) => !isRefused(entry))].slice(
-    0,
-    ENTRIES_SHOWN,
-  );
-  return shown.map((entry, index) => (
+  const isRejected = (entry: Entry): boolean => entry.outcome === 'refused';
+  const visibleEntries = [
+    ...entries.filter(isRejected),
+    ...entries.filter((entry) => !isRejected(entry)),
+  ].slice(0, VISIBLE_ENTRIES_MAX);
+  return visibleEntries.map((entry, index) => (
     // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
     <div className="sg-row" key={index}>
       <Group justify="space-between" gap="xs">

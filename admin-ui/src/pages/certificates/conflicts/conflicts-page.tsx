@@ -56,13 +56,13 @@ export function ConflictsPage() {
 function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one: PendingDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { address, came, inUse } = conflict;
+  const { address, came: received, inUse } = conflict;
   return (
     <section className="sg-row" aria-label={address}>
       <ItemTitle>{address}</ItemTitle>
       <SimpleGrid cols={{ base: 1, sm: 2 }} my="sm">
         <ComparedKey title={t('conflicts.inUse')} row={inUse} />
-        <ComparedKey title={t('conflicts.came')} row={came} />
+        <ComparedKey title={t('conflicts.came')} row={received} />
       </SimpleGrid>
       {can('certificates.setTrust') && (
         <Group gap="xs">

@@ -78,9 +78,12 @@ function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
-  const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
-    invalidates: [KEY],
-  });
+  const choose = useAction(
+    (enabled: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: enabled }),
+    {
+      invalidates: [KEY],
+    },
+  );
   if (!query.data) return null;
   return (
     <>

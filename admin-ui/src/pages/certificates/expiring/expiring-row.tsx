@@ -2,7 +2,7 @@
 
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { shownNowMs } from '../../../api/past.ts';
+import { viewedNowMs } from '../../../api/past.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { formatDate } from '../../../components/format.tsx';
@@ -13,12 +13,12 @@ const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
 
 function toneOf(endsAtMs: number): Tone {
-  if (endsAtMs < shownNowMs()) return 'bad';
-  return endsAtMs < shownNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
+  if (endsAtMs < viewedNowMs()) return 'bad';
+  return endsAtMs < viewedNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
 }
 
 /** A link for replacing a certificate that the gateway cannot renew itself. */
-function Remedy({ row: { what } }: { row: ExpiringRow }) {
+function ReplaceLink({ row: { what } }: { row: ExpiringRow }) {
   const { t } = useTranslation();
   const can = useCan();
   if (what !== 'server-file' || !can('serverCertificates.list')) return null;
@@ -47,7 +47,7 @@ export function ExpiringItem({ row }: { row: ExpiringRow }) {
       </Group>
       <Caption>{t(`ending.what.${row.what}.name`)}</Caption>
       <BodyText>{t(`ending.what.${row.what}.next`)}</BodyText>
-      <Remedy row={row} />
+      <ReplaceLink row={row} />
     </div>
   );
 }

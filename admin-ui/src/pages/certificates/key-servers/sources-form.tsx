@@ -161,12 +161,12 @@ interface SourceItemProps {
 /** One key server: its kind, the addresses it is queried for, and whether its results are trusted. */
 function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
   const { t } = useTranslation();
-  const { name, kind, addresses, vouches } = source;
+  const { name, kind, addresses, vouches: isTrusted } = source;
   const facts = [
     t(`keyServers.kind.${kind}.name`),
     'server' in source ? source.server : '',
     addresses.length > 0 ? t('keyServers.for', { addresses: addresses.join(', ') }) : t('keyServers.forAll'),
-    t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
+    t(isTrusted ? 'keyServers.believed' : 'keyServers.checked'),
   ];
   const actions = [
     { act: onUp, icon: IconArrowUp, label: t('keyServers.up', { name }) },
@@ -228,11 +228,11 @@ interface SourceDialogProps {
 type SourceValues = KeySource & { addressList: string };
 
 /** The connection settings of a key server. */
-function SourceDialog({ source, taken, onClose, onDone }: SourceDialogProps) {
+function SourceDialog({ source, taken: otherNames, onClose, onDone }: SourceDialogProps) {
   const { t } = useTranslation();
   const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
   const { addressList, ...draft } = form.values;
-  const isTaken = taken.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
+  const isDuplicateName = otherNames.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
   const isServerMissing = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
   const name = draft.name.trim();
   const apply = (): void => {
@@ -242,7 +242,7 @@ function SourceDialog({ source, taken, onClose, onDone }: SourceDialogProps) {
     <FormDialog
       title={t(`keyServers.kind.${source.kind}.name`)}
       action={t('keyServers.take')}
-      blocked={isTaken || isServerMissing}
+      blocked={isDuplicateName || isServerMissing}
       staysOpen
       onClose={onClose}
       onSubmit={apply}
@@ -253,7 +253,7 @@ function SourceDialog({ source, taken, onClose, onDone }: SourceDialogProps) {
         {...form.field('name')}
         maxLength={60}
         required
-        error={isTaken ? t('keyServers.nameTaken') : undefined}
+        error={isDuplicateName ? t('keyServers.nameTaken') : undefined}
       />
       {'server' in draft && (
         <TextInput

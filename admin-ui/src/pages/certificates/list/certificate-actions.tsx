@@ -80,7 +80,7 @@ function ExportMenu({ certificate, onPrivate, onRevocation }: ExportMenuProps) {
     saveFile(await api.certificates.export.query({ id, format })),
   );
   const formats = certificate.exports.filter(isPublic);
-  const secret = can('certificates.exportPrivate') && certificate.exports.find(isPrivate);
+  const privateFormat = can('certificates.exportPrivate') && certificate.exports.find(isPrivate);
   const canExportRevocation =
     can('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
   return (
@@ -105,7 +105,7 @@ function ExportMenu({ certificate, onPrivate, onRevocation }: ExportMenuProps) {
           {canExportRevocation && (
             <Menu.Item onClick={onRevocation}>{t('export.openpgp-revocation')}</Menu.Item>
           )}
-          {secret && <Menu.Item onClick={onPrivate}>{t(`export.${secret}`)}</Menu.Item>}
+          {privateFormat && <Menu.Item onClick={onPrivate}>{t(`export.${privateFormat}`)}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
     </>

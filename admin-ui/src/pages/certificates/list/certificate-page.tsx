@@ -43,7 +43,7 @@ export function CertificatePage() {
   );
 }
 
-const ADDRESSES_SHOWN = 3; // An organisation's certificate may list hundreds of addresses.
+const VISIBLE_ADDRESSES_MAX = 3; // An organisation's certificate may list hundreds of addresses.
 
 function Details({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
@@ -67,15 +67,15 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
           <SigningRequest address={certificate.addresses[0]} />
         </Group>
       )}
-      {certificate.abilities.map((abilities) => (
-        <CapabilitiesCard key={abilities.address} abilities={abilities} />
+      {certificate.abilities.map((capabilities) => (
+        <CapabilitiesCard key={capabilities.address} abilities={capabilities} />
       ))}
       {certificate.kind !== 'authority' && <ScopeCard certificate={certificate} />}
       {certificate.chain.length > 1 && <Chain certificate={certificate} />}
       <History certificate={certificate} />
       {can('mails.list') &&
         certificate.addresses
-          .slice(0, ADDRESSES_SHOWN)
+          .slice(0, VISIBLE_ADDRESSES_MAX)
           .map((address) => <LastUse key={address} address={address} technology={certificate.technology} />)}
     </Stack>
   );

@@ -1,7 +1,7 @@
 /** The status badge of a certificate or key: whether it is usable and, if not, why. */
 
 import { useTranslation } from 'react-i18next';
-import { shownNowMs } from '../../../api/past.ts';
+import { viewedNowMs } from '../../../api/past.ts';
 import type { CertificateRow } from '../../../api/types.ts';
 import { StatusBadge } from '../../../components/text.tsx';
 
@@ -27,6 +27,6 @@ export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES 
 
 export function CertificateState({ row }: { row: CertificateRow }) {
   const { t } = useTranslation();
-  const state = stateOf(row, shownNowMs());
+  const state = stateOf(row, viewedNowMs());
   return <StatusBadge tone={TONES[state]}>{t(`certificateState.${state}`)}</StatusBadge>;
 }

@@ -40,8 +40,8 @@ export function CertificatesPage() {
   const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
-  const [typed, setTyped] = useState(search.search ?? '');
-  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [searchInput, setSearchInput] = useState(search.search ?? '');
+  const [debounced] = useDebouncedValue(searchInput, DEBOUNCE_MS);
   const [page, setPage] = useState(0);
   const [importing, { open, close }] = useDisclosure(false);
   const kind = KINDS.find((k) => k !== '' && k === search.kind) as CertificateRow['kind'] | undefined;
@@ -90,8 +90,8 @@ export function CertificatesPage() {
         <SearchField
           flex="3 1 220px"
           placeholder={t('certificates.placeholder')}
-          value={typed}
-          onChange={setTyped}
+          value={searchInput}
+          onChange={setSearchInput}
         />
         <SortSelect
           columns={certificateColumns(t)}
@@ -153,8 +153,8 @@ export function CertificatesPage() {
 
 function CertificateItem({ row }: { row: CertificateRow }) {
   const { t } = useTranslation();
-  const first = row.addresses[0] ?? shortName(row.name);
-  const second = first.includes(shortName(row.name)) ? '' : shortName(row.name);
+  const title = row.addresses[0] ?? shortName(row.name);
+  const subtitle = title.includes(shortName(row.name)) ? '' : shortName(row.name);
   const facts = [
     t(`certificateKind.${row.kind}`),
     t(`technology.${row.technology}`),
@@ -168,10 +168,10 @@ function CertificateItem({ row }: { row: CertificateRow }) {
   return (
     <Link {...certificateLink(row.id)} className="sg-row-link">
       <Group justify="space-between" gap="xs">
-        <RowTitle long>{first}</RowTitle>
+        <RowTitle long>{title}</RowTitle>
         <CertificateState row={row} />
       </Group>
-      {second !== '' && <BodyText truncate>{second}</BodyText>}
+      {subtitle !== '' && <BodyText truncate>{subtitle}</BodyText>}
       <Caption long>{facts.filter((text) => text !== '').join(' · ')}</Caption>
     </Link>
   );

@@ -13,7 +13,7 @@ import { useForm } from '../../../components/use-form.ts';
 
 type Tags = CertificateDetail['reach']['tags'][number];
 
-const MARKS: readonly Tags['mark'][] = ['+', '-', 'none'];
+const SEPARATORS: readonly Tags['mark'][] = ['+', '-', 'none'];
 
 type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
 
@@ -41,12 +41,12 @@ export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {
             </Group>
           </List.Item>
         ))}
-        {tags.map((one) => (
-          <List.Item key={one.domain}>
+        {tags.map((domainTags) => (
+          <List.Item key={domainTags.domain}>
             <Group gap="xs">
-              {t(one.mark === 'none' ? 'reach.noTags' : 'reach.tags', one)}
+              {t(domainTags.mark === 'none' ? 'reach.noTags' : 'reach.tags', domainTags)}
               {can('certificates.chooseTagMark') && (
-                <SubtleButton onClick={() => setEdit({ kind: 'tags', ...one })}>
+                <SubtleButton onClick={() => setEdit({ kind: 'tags', ...domainTags })}>
                   {t('reach.change')}
                 </SubtleButton>
               )}
@@ -71,18 +71,18 @@ interface ScopeDialogProps {
 function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ to: '', mark: edit.kind === 'tags' ? edit.mark : '+' });
-  const { to, mark } = form.values;
+  const { to, mark: separator } = form.values;
   const change = async (reason: string): Promise<void> => {
     if (edit.kind === 'assign') await api.certificates.assign.mutate({ id, to: to.trim(), reason });
     if (edit.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: edit.to, reason });
     if (edit.kind === 'tags')
-      await api.certificates.chooseTagMark.mutate({ domain: edit.domain, mark, reason });
+      await api.certificates.chooseTagMark.mutate({ domain: edit.domain, mark: separator, reason });
   };
-  const explained = kind === 'own' && edit.kind !== 'tags' ? (`${edit.kind}Own` as const) : edit.kind;
+  const explanationKey = kind === 'own' && edit.kind !== 'tags' ? (`${edit.kind}Own` as const) : edit.kind;
   return (
     <ReasonDialog
       title={t(`reach.${edit.kind === 'tags' ? 'change' : edit.kind}`)}
-      explanation={t(`reach.explained.${explained}`)}
+      explanation={t(`reach.explained.${explanationKey}`)}
       action={t('reach.save')}
       blocked={edit.kind === 'assign' && to.trim() === ''}
       onClose={onClose}
@@ -95,7 +95,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
         <Select
           label={edit.domain}
           {...form.field('mark')}
-          data={MARKS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}
+          data={SEPARATORS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}
         />
       )}
     </ReasonDialog>

@@ -65,14 +65,14 @@ function RecoverableKeys({ address }: { address: string }) {
     queryKey: ['certificates', 'recoverable', address],
     queryFn: () => api.certificates.recoverable.query({ address }),
   });
-  const [changed, setChanged] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const [overrides, setOverrides] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [saving, setSaving] = useState(false);
   // A domain key decrypts everyone's mail, so it is included only if explicitly selected.
-  const isChosen = (key: RecoverableKey): boolean => changed.get(key.keyId) ?? key.reach !== 'domain';
+  const isSelected = (key: RecoverableKey): boolean => overrides.get(key.keyId) ?? key.reach !== 'domain';
   return (
     <QueryResult query={query}>
       {(keys) => {
-        const chosen = keys.filter(isChosen);
+        const chosen = keys.filter(isSelected);
         return (
           <Stack gap="md">
             <Surface title={t('recovery.found', { count: keys.length })} flush>
@@ -80,8 +80,8 @@ function RecoverableKeys({ address }: { address: string }) {
                 <KeyItem
                   key={key.keyId}
                   row={key}
-                  chosen={isChosen(key)}
-                  onChoose={(on) => setChanged(new Map(changed).set(key.keyId, on))}
+                  chosen={isSelected(key)}
+                  onChoose={(on) => setOverrides(new Map(overrides).set(key.keyId, on))}
                 />
               ))}
               {keys.length === 0 && <EmptyList icon={IconKeyOff} topic="recovery.none" />}

@@ -204,15 +204,15 @@ function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
 }
 
 const OFF = 0;
-const HOUR = 60;
-const OFFERED_MINUTES = [OFF, 10, HOUR, 24 * HOUR];
+const MINUTES_PER_HOUR = 60;
+const INTERVALS_MINUTES = [OFF, 10, MINUTES_PER_HOUR, 24 * MINUTES_PER_HOUR];
 const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
 
 /** Timestamping of the event log: the interval, the latest timestamp and any failure. */
 function LogStampsCard() {
   const { t, i18n } = useTranslation();
   const can = useCan();
-  const [chosen, setChosen] = useState<number | null>(null);
+  const [selectedMinutes, setSelectedMinutes] = useState<number | null>(null);
   const query = useQuery({
     queryKey: ['log-stamps'],
     queryFn: () => api.checkpointStamps.state.query(),
@@ -221,12 +221,12 @@ function LogStampsCard() {
   const currentMinutes = query.data?.everyMinutes ?? OFF;
   const formatInterval = (minutes: number): string => {
     if (minutes === OFF) return t('logStamps.off');
-    return minutes % HOUR === 0
-      ? t('logStamps.hours', { hours: minutes / HOUR })
+    return minutes % MINUTES_PER_HOUR === 0
+      ? t('logStamps.hours', { hours: minutes / MINUTES_PER_HOUR })
       : t('logStamps.minutes', { minutes });
   };
   const choose = async (reason: string): Promise<void> => {
-    await api.checkpointStamps.choose.mutate({ everyMinutes: chosen || null, reason });
+    await api.checkpointStamps.choose.mutate({ everyMinutes: selectedMinutes || null, reason });
     await query.refetch();
   };
   return (
@@ -248,7 +248,7 @@ function LogStampsCard() {
             )}
             {can('checkpointStamps.choose') && (
               <Group>
-                <SecondaryButton onClick={() => setChosen(currentMinutes || HOUR)}>
+                <SecondaryButton onClick={() => setSelectedMinutes(currentMinutes || MINUTES_PER_HOUR)}>
                   {t('logStamps.change')}
                 </SecondaryButton>
               </Group>
@@ -257,21 +257,21 @@ function LogStampsCard() {
         )}
       </QueryResult>
       <ReasonDialog
-        opened={chosen !== null}
+        opened={selectedMinutes !== null}
         title={t('logStamps.title')}
         explanation={t('logStamps.ask')}
         action={t('logStamps.save')}
-        onClose={() => setChosen(null)}
+        onClose={() => setSelectedMinutes(null)}
         onConfirm={choose}
       >
         <SelectField
           label={t('logStamps.howOften')}
-          value={String(chosen ?? OFF)}
-          data={[...new Set([...OFFERED_MINUTES, currentMinutes])].map((one) => ({
+          value={String(selectedMinutes ?? OFF)}
+          data={[...new Set([...INTERVALS_MINUTES, currentMinutes])].map((one) => ({
             value: String(one),
             label: formatInterval(one),
           }))}
-          onChange={(choice) => setChosen(Number(choice))}
+          onChange={(choice) => setSelectedMinutes(Number(choice))}
         />
       </ReasonDialog>
     </Surface>

@@ -15,7 +15,7 @@ interface CloudDialogProps {
   onDone(name: string): void;
 }
 
-const NEW: CloudSettings = {
+const DEFAULT_SETTINGS: CloudSettings = {
   kind: 'exchange-online',
   domains: [],
   tenantId: null,
@@ -38,7 +38,7 @@ type CloudValues = Omit<CloudSettings, 'domains'> & { name: string; domains: str
 
 export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   const { t } = useTranslation();
-  const current = server?.settings ?? NEW;
+  const current = server?.settings ?? DEFAULT_SETTINGS;
   const form = useForm<CloudValues>({
     ...current,
     name: server?.name ?? '',
@@ -134,7 +134,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
 
 function RoutingFields({ form }: { form: Form<CloudValues> }) {
   const { t } = useTranslation();
-  const { setup, wayOut, user, kind } = form.values;
+  const { setup, wayOut: outboundVia, user, kind } = form.values;
   const isExchange = kind === 'exchange-online';
   const updateUser = (change: Partial<NonNullable<CloudSettings['user']>>): void => {
     const next = { name: '', password: '', ...user, ...change };
@@ -152,7 +152,7 @@ function RoutingFields({ form }: { form: Form<CloudValues> }) {
         {...form.field('wayOut')}
         choices={{ internet: t('cloud.wayInternet'), tenant: t('cloud.wayTenant') }}
       />
-      {!isExchange && wayOut === 'tenant' && (
+      {!isExchange && outboundVia === 'tenant' && (
         <>
           <TextField
             label={t('cloud.user')}

@@ -55,7 +55,7 @@ export function CloudPage() {
   );
 }
 
-function CloudItem({ server: { name, settings, returns } }: { server: CloudServerRow }) {
+function CloudItem({ server: { name, settings, returns: hasReturnRoute } }: { server: CloudServerRow }) {
   const { t } = useTranslation();
   return (
     <Link to="/mail-flow/cloud/$name" params={{ name }} className="sg-row-link">
@@ -66,8 +66,8 @@ function CloudItem({ server: { name, settings, returns } }: { server: CloudServe
             {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
           </Hint>
         </div>
-        <StatusBadge tone={returns ? 'good' : 'calm'}>
-          {t(returns ? 'cloud.inUse' : 'cloud.beingSetUp')}
+        <StatusBadge tone={hasReturnRoute ? 'good' : 'calm'}>
+          {t(hasReturnRoute ? 'cloud.inUse' : 'cloud.beingSetUp')}
         </StatusBadge>
       </Group>
     </Link>

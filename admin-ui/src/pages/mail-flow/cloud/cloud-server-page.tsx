@@ -29,7 +29,7 @@ export function CloudServerPage() {
   const { name } = route.useParams();
   const [changing, setChanging] = useState(false);
   const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
-  const server = query.data?.find((one) => one.name === name);
+  const server = query.data?.find((secretUse) => secretUse.name === name);
   if (query.data && !server) return <Navigate to="/mail-flow/cloud" replace />;
   return (
     <>
@@ -115,36 +115,40 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
 
 type SecretUse = CloudServerRow['oldWords'][number];
 
-const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly SecretUse[]>> = {
+const SECRET_USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly SecretUse[]>> = {
   'exchange-online': ['outgoing', 'incoming'],
   'google-workspace': ['proof', 'outgoing', 'incoming'],
 };
 
 /** Rotates the secrets shared between the gateway and the provider's rules. Both secrets are valid until the old one is dropped. */
-function SecretsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
+function SecretsCard({
+  server: { name, settings, oldWords: usesWithOldSecret },
+}: {
+  server: CloudServerRow;
+}) {
   const { t } = useTranslation();
   const can = useCan();
   const [use, setUse] = useState<SecretUse | null>(null);
   const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
   if (!can('cloud.changeWord')) return null;
-  const isOld = use !== null && oldWords.includes(use);
-  const actionLabel = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
+  const hasOldSecret = use !== null && usesWithOldSecret.includes(use);
+  const actionLabel = t(hasOldSecret ? 'cloud.words.drop' : 'cloud.words.change');
   const confirm = async (reason: string): Promise<void> => {
     if (use === null) return;
-    await (isOld ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
+    await (hasOldSecret ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
     secrets.reset();
   };
   return (
     <Card title={t('cloud.words.title')}>
       <BodyText>{t('cloud.words.text')}</BodyText>
-      {USES[settings.kind].map((one) => (
-        <Group key={one} justify="space-between" gap="xs">
+      {SECRET_USES[settings.kind].map((secretUse) => (
+        <Group key={secretUse} justify="space-between" gap="xs">
           <Stack gap={4}>
-            <BodyText>{t(`cloud.words.${one}`)}</BodyText>
-            {secrets.data && <RevealedSecret password={secrets.data[one]} />}
+            <BodyText>{t(`cloud.words.${secretUse}`)}</BodyText>
+            {secrets.data && <RevealedSecret password={secrets.data[secretUse]} />}
           </Stack>
-          <RowButton onClick={() => setUse(one)}>
-            {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
+          <RowButton onClick={() => setUse(secretUse)}>
+            {t(usesWithOldSecret.includes(secretUse) ? 'cloud.words.drop' : 'cloud.words.change')}
           </RowButton>
         </Group>
       ))}
@@ -162,8 +166,8 @@ function SecretsCard({ server: { name, settings, oldWords } }: { server: CloudSe
       <ReasonDialog
         opened={use !== null}
         title={actionLabel}
-        explanation={t(isOld ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
-        dangerous={isOld}
+        explanation={t(hasOldSecret ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
+        dangerous={hasOldSecret}
         onClose={() => setUse(null)}
         onConfirm={confirm}
         invalidates={[CLOUD_KEY]}

@@ -34,11 +34,11 @@ interface CloudStepProps {
 /** One step of the guide, with its number, purpose, status and controls. */
 export function CloudStep({ number, title, text, done, children }: CloudStepProps) {
   const { t } = useTranslation();
-  const mark = done !== null && (
+  const badge = done !== null && (
     <StatusBadge tone={done ? 'good' : 'none'}>{t(done ? 'cloud.done' : 'cloud.toDo')}</StatusBadge>
   );
   return (
-    <Card title={`${number}. ${title}`} aside={mark} align="flex-start">
+    <Card title={`${number}. ${title}`} aside={badge} align="flex-start">
       <LongText>{text}</LongText>
       {children}
     </Card>
@@ -52,11 +52,11 @@ interface ScriptButtonProps {
 }
 
 /** Downloads a script for Exchange Online. */
-export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps) {
+export function ScriptButton({ name, what: script, disabled = false }: ScriptButtonProps) {
   const { t } = useTranslation();
   const download = useMutation({
     async mutationFn() {
-      const { fileName, text } = await api.cloudGuide.script.mutate({ name, what });
+      const { fileName, text } = await api.cloudGuide.script.mutate({ name, what: script });
       // The script is ASCII, so `btoa` is safe.
       saveFile({ fileName, mediaType: 'text/plain', base64: btoa(text) });
     },
@@ -64,12 +64,12 @@ export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps
   return (
     <>
       <Button
-        variant={what === 'undo' ? 'default' : 'filled'}
+        variant={script === 'undo' ? 'default' : 'filled'}
         leftSection={<IconDownload size={16} aria-hidden />}
         disabled={disabled}
         {...actionProps(download)}
       >
-        {t(`cloud.script.${what}`)}
+        {t(`cloud.script.${script}`)}
       </Button>
       <ErrorNotice error={download.error} />
     </>

@@ -94,11 +94,11 @@ function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProp
     invalidates: [CLOUD_KEY],
   });
   const state = query.data?.state ?? 'nothing';
-  const isProven = test === 'out' && state !== 'nothing' && state !== 'not-proven';
-  const isNew = isProven && !isRecorded && can('cloud.checkArrival');
+  const isAuthenticated = test === 'out' && state !== 'nothing' && state !== 'not-proven';
+  const shouldRecord = isAuthenticated && !isRecorded && can('cloud.checkArrival');
   useEffect(() => {
-    if (isNew) record();
-  }, [isNew, record]);
+    if (shouldRecord) record();
+  }, [shouldRecord, record]);
   return (
     <>
       <ErrorNotice error={query.error ?? error} />
@@ -109,15 +109,15 @@ function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProp
 
 function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail }) {
   const { t } = useTranslation();
-  const { state, spoolId, host, answer, hint } = finding;
-  const isByTest = state === 'nothing' || state === 'passed';
+  const { state, spoolId, host, answer: reply, hint } = finding;
+  const dependsOnDirection = state === 'nothing' || state === 'passed';
   return (
     <Notice tone={TONES[state]} title={t(`cloud.found.${state}.title`)}>
-      {t(isByTest ? `cloud.found.${state}.${test}` : `cloud.found.${state}.text`)}
+      {t(dependsOnDirection ? `cloud.found.${state}.${test}` : `cloud.found.${state}.text`)}
       {hint && ` ${t(`cloud.hint.${hint}`)}`}
-      {answer !== '' && (
+      {reply !== '' && (
         <LongText mt={6}>
-          {host}: {answer}
+          {host}: {reply}
         </LongText>
       )}
       {spoolId && (
@@ -137,8 +137,8 @@ type BounceTest = 'bounce-in' | 'bounce-out';
  */
 export function BounceStep({ number, server: { name, settings, passed, certificate } }: StepProps) {
   const { t } = useTranslation();
-  const isOutNeeded = settings.wayOut === 'tenant';
-  const tests: readonly BounceTest[] = isOutNeeded ? ['bounce-in', 'bounce-out'] : ['bounce-in'];
+  const relaysThroughTenant = settings.wayOut === 'tenant';
+  const tests: readonly BounceTest[] = relaysThroughTenant ? ['bounce-in', 'bounce-out'] : ['bounce-in'];
   const isReady = settings.kind === 'google-workspace' || certificate !== null;
   return (
     <CloudStep
@@ -163,7 +163,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
     { invalidates: [CLOUD_KEY] },
   );
   if (!can('cloud.sendBounce')) return null;
-  const taken = send.data?.taken ? 'taken' : 'refused';
+  const outcome = send.data?.taken ? 'taken' : 'refused';
   return (
     <form onSubmit={form.onSubmit(() => send.mutate())} style={{ width: '100%' }}>
       <Group align="flex-end" gap="sm">
@@ -181,7 +181,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
       </Group>
       <ErrorNotice error={send.error} />
       {send.data && (
-        <Notice tone={send.data.taken ? 'good' : 'bad'} title={t(`cloud.bounce.${taken}`)}>
+        <Notice tone={send.data.taken ? 'good' : 'bad'} title={t(`cloud.bounce.${outcome}`)}>
           {send.data.hint && `${t(`cloud.hint.${send.data.hint}`)} `}
           {send.data.host}: {send.data.answer}
         </Notice>
@@ -191,24 +191,35 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
 }
 
 /** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
-export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: StepProps) {
+export function ReturnStep({
+  number,
+  server: { name, returns: hasReturnRoute, whyNoReturn: blockedReason },
+}: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const title = t(returns ? 'cloud.return.off' : 'cloud.return.on');
+  const title = t(hasReturnRoute ? 'cloud.return.off' : 'cloud.return.on');
   return (
-    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={returns}>
-      {!returns && whyNoReturn && <Notice tone="calm">{t(`cloud.return.${whyNoReturn}`)}</Notice>}
+    <CloudStep
+      number={number}
+      title={t('cloud.return.title')}
+      text={t('cloud.return.text')}
+      done={hasReturnRoute}
+    >
+      {!hasReturnRoute && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
       {can('cloud.switchReturn') && (
         <ReasonButton
           button={
-            <Button variant={returns ? 'default' : 'filled'} disabled={!returns && whyNoReturn !== null}>
+            <Button
+              variant={hasReturnRoute ? 'default' : 'filled'}
+              disabled={!hasReturnRoute && blockedReason !== null}
+            >
               {title}
             </Button>
           }
           title={title}
-          explanation={t(returns ? 'cloud.return.offText' : 'cloud.return.onText')}
-          dangerous={returns}
-          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !returns, reason })}
+          explanation={t(hasReturnRoute ? 'cloud.return.offText' : 'cloud.return.onText')}
+          dangerous={hasReturnRoute}
+          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !hasReturnRoute, reason })}
           invalidates={[CLOUD_KEY]}
         />
       )}
@@ -217,12 +228,12 @@ export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: S
 }
 
 /** The changes at the provider and in DNS that route all mail through the gateway. */
-export function StartStep({ number, server: { name, settings, returns }, guide }: StepProps) {
+export function StartStep({ number, server: { name, settings, returns: hasReturnRoute }, guide }: StepProps) {
   const { t } = useTranslation();
   const isExchange = settings.kind === 'exchange-online';
   return (
     <CloudStep number={number} title={t('cloud.start.title')} text={t('cloud.start.text')} done={null}>
-      {!returns && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
+      {!hasReturnRoute && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
       {isExchange ? (
         <>
           <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />

@@ -125,7 +125,7 @@ export function GoogleStep({ number, server: { name } }: StepProps) {
   );
 }
 
-function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
+function Settings({ step: { id, place: menuPath, fields } }: { step: GoogleSettings }) {
   const { t } = useTranslation();
   return (
     <Stack gap={6} w="100%">
@@ -133,11 +133,11 @@ function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
         {t(`cloud.google.${id}.title`)}
       </Title>
       <BodyText>{t(`cloud.google.${id}.text`)}</BodyText>
-      <Hint long>{place}</Hint>
+      <Hint long>{menuPath}</Hint>
       <DataList labelWidth={230}>
-        {fields.map(({ label, value, copies }) => (
+        {fields.map(({ label, value, copies: isCopyable }) => (
           <Fact key={`${label} ${value}`} label={label}>
-            {copies ? <CopyableValue value={value} /> : value}
+            {isCopyable ? <CopyableValue value={value} /> : value}
           </Fact>
         ))}
       </DataList>

@@ -140,9 +140,9 @@ function TestResult({ answer: { listener, rule, steps, dns } }: { answer: RulesT
           {t(`connectionRules.step.${step}`)}: {refusal ?? t('connectionRules.taken')}
         </LongText>
       ))}
-      {dns.map(({ check, then }) => (
+      {dns.map(({ check, then: action }) => (
         <LongText key={check}>
-          {t(`connectionRules.check.${check}`)}: {t(`connectionRules.then.${then}`)}
+          {t(`connectionRules.check.${check}`)}: {t(`connectionRules.then.${action}`)}
         </LongText>
       ))}
     </Stack>

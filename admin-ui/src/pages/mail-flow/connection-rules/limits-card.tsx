@@ -100,7 +100,10 @@ function LimitDialog({ limit: { name, value }, onClose }: { limit: Limit; onClos
             label={t(`connectionRules.check.${check}`)}
             value={checks[check] ?? 'off'}
             onChange={(choice) => setDraft({ ...checks, [check]: choice })}
-            data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`connectionRules.then.${then}`) }))}
+            data={DNS_ACTIONS.map((action) => ({
+              value: action,
+              label: t(`connectionRules.then.${action}`),
+            }))}
           />
         ))}
     </ReasonDialog>

@@ -97,7 +97,7 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
   );
 }
 
-function CheckResult({ result: { problems, missed } }: { result: RulesCheck }) {
+function CheckResult({ result: { problems, missed: wouldReject } }: { result: RulesCheck }) {
   const { t } = useTranslation();
   if (problems.length > 0)
     return (
@@ -109,10 +109,10 @@ function CheckResult({ result: { problems, missed } }: { result: RulesCheck }) {
         ))}
       </Notice>
     );
-  if (missed.length === 0) return <Notice tone="good">{t('connectionRules.good')}</Notice>;
+  if (wouldReject.length === 0) return <Notice tone="good">{t('connectionRules.good')}</Notice>;
   return (
     <Notice tone="warn" title={t('connectionRules.missed')}>
-      {missed.map(({ peer, listener, rule, refusal, mails }) => (
+      {wouldReject.map(({ peer, listener, rule, refusal, mails }) => (
         <div key={`${peer} ${listener} ${refusal}`}>
           {t('connectionRules.missedLine', { count: mails, peer, listener, rule, refusal })}
         </div>
@@ -121,15 +121,15 @@ function CheckResult({ result: { problems, missed } }: { result: RulesCheck }) {
   );
 }
 
-const listed = (items: readonly (string | number)[]): string => items.join(', ');
+const joinList = (items: readonly (string | number)[]): string => items.join(', ');
 
 /** Describes which connections a rule matches. */
 function describeMatch(rule: ConnectionRule, t: TFunction): string {
   const parts = [
-    rule.peers && t('connectionRules.whom.peers', { list: listed(rule.peers) }),
-    rule.listeners && t('connectionRules.whom.listeners', { list: listed(rule.listeners) }),
-    rule.localAddresses && t('connectionRules.whom.localAddresses', { list: listed(rule.localAddresses) }),
-    rule.localPorts && t('connectionRules.whom.localPorts', { list: listed(rule.localPorts) }),
+    rule.peers && t('connectionRules.whom.peers', { list: joinList(rule.peers) }),
+    rule.listeners && t('connectionRules.whom.listeners', { list: joinList(rule.listeners) }),
+    rule.localAddresses && t('connectionRules.whom.localAddresses', { list: joinList(rule.localAddresses) }),
+    rule.localPorts && t('connectionRules.whom.localPorts', { list: joinList(rule.localPorts) }),
   ].filter((part) => part !== undefined);
   return parts.length === 0 ? t('connectionRules.whom.all') : parts.join(' · ');
 }
@@ -147,11 +147,11 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
   const effects = [
     rule.connect && t(`connectionRules.says.${rule.connect}`),
     rule.tls && t('connectionRules.says.tls'),
-    ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: listed(list) })),
+    ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: joinList(list) })),
     received.most !== undefined && t('connectionRules.says.hops', { count: received.most }),
     ...Object.entries(dns).map(
-      ([check, then]) =>
-        `${t(`connectionRules.check.${check as keyof typeof dns}`)}: ${t(`connectionRules.then.${then}`)}`,
+      ([check, action]) =>
+        `${t(`connectionRules.check.${check as keyof typeof dns}`)}: ${t(`connectionRules.then.${action}`)}`,
     ),
     ...Object.entries(perMinute).map(([what, count]) =>
       t(`connectionRules.perMinute.${what as keyof typeof perMinute}`, { count }),

@@ -54,7 +54,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
     host: '',
     proof: credentials[0]?.value ?? '',
   });
-  const { oldForHours, certificate, host, proof } = form.values;
+  const { oldForHours, certificate, host, proof: credential } = form.values;
   const run = async (reason: string): Promise<void> => {
     if (action === 'password') {
       const created = await api.devices.newPassword.mutate({
@@ -71,11 +71,12 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
       const authority = certificate.trim() || null;
       await api.devices.trustName.mutate({ name, host: host.trim(), authority, reason });
     } else if (action === 'trust') await api.devices.trustCertificate.mutate({ name, certificate, reason });
-    else if (action === 'distrust' && proof === 'password')
+    else if (action === 'distrust' && credential === 'password')
       await api.devices.dropPasswords.mutate({ name, reason });
     else if (action === 'distrust') {
-      const chosen = device.certificates[Number(proof)];
-      if (chosen) await api.devices.distrust.mutate({ name, certificate: chosen, reason });
+      const selectedCertificate = device.certificates[Number(credential)];
+      if (selectedCertificate)
+        await api.devices.distrust.mutate({ name, certificate: selectedCertificate, reason });
     } else if (action === 'remove') await api.devices.remove.mutate({ name, reason });
     else await api.devices.switch.mutate({ name, on: action === 'enable', reason });
   };
@@ -155,15 +156,15 @@ const dayText = (atMs: number | null): string =>
 /** Adds a device, or edits its allowed senders, source addresses and rate limit. */
 export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
   const { t } = useTranslation();
-  const before = device?.settings;
+  const current = device?.settings;
   const form = useForm({
     name: device?.name ?? '',
-    senders: before?.senders.join(', ') ?? '',
-    peers: before?.peers.join(', ') ?? '',
-    byAddress: before?.byAddress ?? false,
-    perHour: (before?.mailsPerHour ?? '') as number | string,
-    until: dayText(before?.endsAtMs ?? null),
-    note: before?.note ?? '',
+    senders: current?.senders.join(', ') ?? '',
+    peers: current?.peers.join(', ') ?? '',
+    byAddress: current?.byAddress ?? false,
+    perHour: (current?.mailsPerHour ?? '') as number | string,
+    until: dayText(current?.endsAtMs ?? null),
+    note: current?.note ?? '',
   });
   const { name, senders, peers, byAddress, perHour, until, note } = form.values;
   const save = async (reason: string): Promise<void> => {

@@ -37,7 +37,7 @@ export function DevicesPage() {
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={add} />
       <MailFlowTabs />
       <QueryResult query={query}>
-        {({ devices, door: listener /* legacy name */, refused }) => (
+        {({ devices, door: listener /* legacy name */, refused: rejected }) => (
           <>
             {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <ListCard
@@ -58,13 +58,13 @@ export function DevicesPage() {
                   key={device.name}
                   device={device}
                   onEdit={() => setEditing(device)}
-                  onAction={(chosen) => setPending({ action: chosen, device })}
+                  onAction={(action) => setPending({ action: action, device })}
                 />
               )}
               empty={<EmptyList icon={IconPrinter} topic="devices.none" action={add} />}
             />
             {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
-            {refused.length > 0 && <RejectedAttempts refused={refused} />}
+            {rejected.length > 0 && <RejectedAttempts refused={rejected} />}
           </>
         )}
       </QueryResult>
@@ -81,12 +81,12 @@ const portsOf = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =
     ', ',
   );
 
-function RejectedAttempts({ refused }: Pick<DevicesState, 'refused'>) {
+function RejectedAttempts({ refused: rejected }: Pick<DevicesState, 'refused'>) {
   const { t } = useTranslation();
   return (
     <ListCard
       title={t('devices.refused')}
-      rows={refused}
+      rows={rejected}
       columns={[
         { label: t('list.time'), value: (row) => row.atMs, isTime: true },
         { label: t('list.address'), value: (row) => row.peer },

@@ -144,7 +144,7 @@ function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
   const can = useCan();
   const { name, status, records, recordsUntilMs } = keys;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
-  const found = (record: string) => dnsCheck.data?.find((one) => one.name === record)?.found;
+  const recordState = (record: string) => dnsCheck.data?.find((one) => one.name === record)?.found;
   const isMissing = dnsCheck.data?.some((one) => one.found !== 'ours') ?? false;
   const step = (action: DkimStep['action']) => () => onStep({ action, domain, name });
   return (
@@ -165,9 +165,9 @@ function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
             <MonoText>{record.text}</MonoText>
             <Group gap="sm" mt={4}>
               <CopyTextButton text={record.text} />
-              {found(record.name) && (
-                <StatusBadge tone={found(record.name) === 'ours' ? 'good' : 'bad'}>
-                  {t(`dkim.found.${found(record.name)}`)}
+              {recordState(record.name) && (
+                <StatusBadge tone={recordState(record.name) === 'ours' ? 'good' : 'bad'}>
+                  {t(`dkim.found.${recordState(record.name)}`)}
                 </StatusBadge>
               )}
             </Group>

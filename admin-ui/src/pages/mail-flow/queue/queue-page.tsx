@@ -7,7 +7,7 @@ import { Link, useSearch } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { QueuedList, QueuedRow, RouteExplained } from '../../../api/types.ts';
+import type { QueuedList, QueuedRow, RouteExplanation } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { BounceTextField, SearchField, SortSelect } from '../../../components/fields.tsx';
@@ -170,10 +170,10 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
   const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ text: '' });
   if (!can('queue.applyToDomain')) return null;
-  const shown = action ?? 'retry';
+  const dialogAction = action ?? 'retry';
   const perform = async (reason: string): Promise<void> => {
     const result = await api.queue.applyToDomain.mutate({
-      act: shown,
+      act: dialogAction,
       domain,
       reason,
       text: form.values.text,
@@ -185,7 +185,7 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
         result[gap].length > 0 ? [t(`queue.outcome.${gap}`, { names: result[gap].join(', ') })] : [],
       ),
     ];
-    if (done > 0) toast(t(`queue.act.${shown}.done`, { domain, count: done }));
+    if (done > 0) toast(t(`queue.act.${dialogAction}.done`, { domain, count: done }));
     if (warnings.length > 0) toast(warnings.join(' '), 'warn');
     else if (done === 0) toast(t('queue.outcome.none'), 'warn');
   };
@@ -198,13 +198,13 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
       ))}
       <ReasonDialog
         opened={action !== null}
-        {...dialogTexts(t, `queue.act.${shown}`, { domain })}
-        dangerous={shown === 'remove' || shown === 'giveBack'}
+        {...dialogTexts(t, `queue.act.${dialogAction}`, { domain })}
+        dangerous={dialogAction === 'remove' || dialogAction === 'giveBack'}
         onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[['queue']]}
       >
-        {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
+        {dialogAction === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );
@@ -230,7 +230,7 @@ function RouteCard() {
   );
 }
 
-function RouteResult({ route }: { route: RouteExplained }) {
+function RouteResult({ route }: { route: RouteExplanation }) {
   const { t } = useTranslation();
   const hops = route.hops.map(({ host, mx, port }) =>
     mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),

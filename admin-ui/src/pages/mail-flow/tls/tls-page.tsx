@@ -41,7 +41,7 @@ export function TlsPage() {
       <MailFlowTabs />
       <CheckCard />
       <QueryResult query={query}>
-        {({ succeeded, failed, domains, isCut, reports }) => (
+        {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (
           <Surface title={t('tlsOut.lastDays', { count: DAYS })} flush>
             {domains.length === 0 ? (
               <EmptyList icon={IconLock} topic="tlsOut.none" />
@@ -53,7 +53,7 @@ export function TlsPage() {
                 <RowList
                   name={t('tlsOut.title')}
                   rows={domains}
-                  cut={isCut && t('tlsOut.cut')}
+                  cut={isTruncated && t('tlsOut.cut')}
                   columns={[
                     { label: t('list.domain'), value: (row) => row.domain },
                     { label: t('list.succeeded'), value: (row) => row.succeeded },
@@ -119,7 +119,7 @@ function ReportedCard() {
                 { label: t('list.failed'), value: (row) => row.failed },
                 { label: t('list.who'), value: (row) => row.by.join(' ') },
               ]}
-              renderRow={({ domain, succeeded, failed, faults, by, isUnproven }) => (
+              renderRow={({ domain, succeeded, failed, faults, by, isUnproven: isUnverified }) => (
                 <div key={domain} className="sg-row">
                   <RowTitle long>{domain}</RowTitle>
                   <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
@@ -127,7 +127,7 @@ function ReportedCard() {
                   </StatusBadge>
                   <Faults faults={faults} />
                   <Caption long>
-                    {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnproven && t('tlsOut.unproven')}
+                    {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnverified && t('tlsOut.unproven')}
                   </Caption>
                 </div>
               )}
@@ -191,12 +191,21 @@ function CheckCard() {
 
 function CheckResult({ result }: { result: TlsCheck }) {
   const { t } = useTranslation();
-  const { domain, safety, problem, route, hosts, mtaSts, isSigned, reports } = result;
+  const {
+    domain,
+    safety: securityLevel,
+    problem,
+    route,
+    hosts,
+    mtaSts,
+    isSigned: hasDnssec,
+    reports,
+  } = result;
   return (
     <Stack gap="sm">
       <ItemTitle>{domain}</ItemTitle>
-      <StatusBadge tone={TONES[safety]} wraps>
-        {t(`tlsOut.safety.${safety}`)}
+      <StatusBadge tone={TONES[securityLevel]} wraps>
+        {t(`tlsOut.safety.${securityLevel}`)}
       </StatusBadge>
       {problem !== '' && <BodyText>{problem}</BodyText>}
       {route && (
@@ -209,7 +218,7 @@ function CheckResult({ result }: { result: TlsCheck }) {
       ))}
       {route === null && (
         <Hint long>
-          {t(`tlsOut.dane.${isSigned === null ? 'off' : isSigned ? 'signed' : 'unsigned'}`)}{' '}
+          {t(`tlsOut.dane.${hasDnssec === null ? 'off' : hasDnssec ? 'signed' : 'unsigned'}`)}{' '}
           {mtaSts
             ? t('tlsOut.mtaSts', { mode: mtaSts.mode, mx: mtaSts.mx.join(', ') })
             : t('tlsOut.noMtaSts')}{' '}
@@ -220,13 +229,13 @@ function CheckResult({ result }: { result: TlsCheck }) {
   );
 }
 
-function Host({ result: { host, safety, by, tlsa, problem } }: { result: HostTls }) {
+function Host({ result: { host, safety: securityLevel, by, tlsa, problem } }: { result: HostTls }) {
   const { t } = useTranslation();
   return (
     <div>
       <LongText>{host}</LongText>
-      <StatusBadge tone={TONES[safety]} wraps>
-        {t(`tlsOut.safety.${safety}`)}
+      <StatusBadge tone={TONES[securityLevel]} wraps>
+        {t(`tlsOut.safety.${securityLevel}`)}
         {by !== '' && ` (${t(`tlsOut.by.${by}`)})`}
       </StatusBadge>
       {problem !== '' && <Text size="xs">{problem}</Text>}

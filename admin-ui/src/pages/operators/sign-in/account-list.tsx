@@ -18,21 +18,21 @@ type Account = SignInState['accounts'][number];
 type ActionName = 'removeFactor' | 'bind';
 type AccountChange = { action: ActionName; account: Account };
 
-const hasFactor = (one: Account): boolean => one.appSinceMs !== null || one.passkeys.length > 0;
-const signInMethod = (one: Account) =>
-  one.subject !== null ? 'provider' : hasFactor(one) ? 'factor' : 'password';
+const hasFactor = (entry: Account): boolean => entry.appSinceMs !== null || entry.passkeys.length > 0;
+const signInMethod = (entry: Account) =>
+  entry.subject !== null ? 'provider' : hasFactor(entry) ? 'factor' : 'password';
 
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
   const [open, setOpen] = useState<AccountChange | null>(null);
-  const detailsOf = (one: Account): string =>
+  const detailsOf = (entry: Account): string =>
     [
-      one.subject ?? [],
-      one.appSinceMs === null ? [] : t('factors.app'),
-      one.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
-      hasFactor(one) ? `${t('factors.recovery')}: ${one.recoveryCodes}` : [],
-      one.enabled ? [] : t('operators.disabled'),
+      entry.subject ?? [],
+      entry.appSinceMs === null ? [] : t('factors.app'),
+      entry.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
+      hasFactor(entry) ? `${t('factors.recovery')}: ${entry.recoveryCodes}` : [],
+      entry.enabled ? [] : t('operators.disabled'),
     ]
       .flat()
       .join(' · ');
@@ -51,22 +51,26 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
         name={t('accounts.title')}
         rows={accounts}
         columns={[
-          { label: t('sessions.operator'), value: (one) => one.id },
-          { label: t('sessions.by'), value: (one) => t(`accounts.way.${signInMethod(one)}`), filter: true },
+          { label: t('sessions.operator'), value: (entry) => entry.id },
+          {
+            label: t('sessions.by'),
+            value: (entry) => t(`accounts.way.${signInMethod(entry)}`),
+            filter: true,
+          },
           { label: t('factors.title'), value: detailsOf },
         ]}
-        renderRow={(one) => (
-          <Group key={one.id} className="sg-row" justify="space-between" gap="sm">
+        renderRow={(entry) => (
+          <Group key={entry.id} className="sg-row" justify="space-between" gap="sm">
             <div className="sg-long">
-              <RowTitle>{one.id}</RowTitle>
-              <Caption>{detailsOf(one)}</Caption>
+              <RowTitle>{entry.id}</RowTitle>
+              <Caption>{detailsOf(entry)}</Caption>
             </div>
             <Group gap="xs">
-              <StatusBadge tone={signInMethod(one) === 'password' ? 'warn' : 'calm'}>
-                {t(`accounts.way.${signInMethod(one)}`)}
+              <StatusBadge tone={signInMethod(entry) === 'password' ? 'warn' : 'calm'}>
+                {t(`accounts.way.${signInMethod(entry)}`)}
               </StatusBadge>
-              {hasFactor(one) && button('removeFactor', one)}
-              {provider && button('bind', one)}
+              {hasFactor(entry) && button('removeFactor', entry)}
+              {provider && button('bind', entry)}
             </Group>
           </Group>
         )}

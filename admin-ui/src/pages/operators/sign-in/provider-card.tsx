@@ -60,29 +60,29 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
   );
 }
 
-const NEW = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', rolesClaim: '' };
+const DEFAULT_PROVIDER = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', rolesClaim: '' };
 
 function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & { onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({
-    ...NEW,
+    ...DEFAULT_PROVIDER,
     ...provider,
     secret: '',
     pages: provider?.pages.join(' ') ?? location.origin,
   });
-  const typed = form.values;
+  const values = form.values;
   const [roles, setRoles] = useState<RoleMappings>(provider?.roles ?? []);
-  const field = (name: keyof typeof NEW | 'secret' | 'pages') => ({
+  const field = (name: keyof typeof DEFAULT_PROVIDER | 'secret' | 'pages') => ({
     label: t(`provider.field.${name}`),
     description: t(`provider.help.${name}`),
     ...form.field(name),
   });
-  const pages = typed.pages.split(/[\s,]+/).filter(Boolean);
+  const pages = values.pages.split(/[\s,]+/).filter(Boolean);
   const save = async (reason: string): Promise<void> => {
-    const mappings = typed.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
+    const mappings = values.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
     await api.signIn.setProvider.mutate({
-      ...typed,
-      secret: typed.secret || undefined,
+      ...values,
+      secret: values.secret || undefined,
       pages,
       roles: mappings,
       reason,
@@ -101,12 +101,12 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       <TextInput required data-autofocus {...field('name')} />
       <TextInput required {...field('issuer')} />
       <TextInput required {...field('clientId')} />
-      <PasswordInput required={provider?.issuer !== typed.issuer} autoComplete="off" {...field('secret')} />
+      <PasswordInput required={provider?.issuer !== values.issuer} autoComplete="off" {...field('secret')} />
       <TextInput required {...field('pages')} />
       <TextInput {...field('scopes')} />
       <Textarea rows={2} {...field('trust')} />
       <TextInput {...field('rolesClaim')} />
-      {typed.rolesClaim.trim() !== '' && <RoleMappingFields value={roles} onChange={setRoles} />}
+      {values.rolesClaim.trim() !== '' && <RoleMappingFields value={roles} onChange={setRoles} />}
     </ReasonDialog>
   );
 }
@@ -114,26 +114,26 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
 /** Always shows one blank row, which becomes a mapping when typed into. Emptied rows are dropped on saving. */
 function RoleMappingFields({ value: roles, onChange }: FieldProps<RoleMappings>) {
   const { t } = useTranslation();
-  const own = useQuery(rolesQuery).data?.roles ?? [];
+  const customRoles = useQuery(rolesQuery).data?.roles ?? [];
   const choices = [
     ...ROLES.map((value) => ({ value, label: t(`role.${value}`) })),
-    ...own.map(({ name }) => name),
+    ...customRoles.map(({ name }) => name),
   ];
-  return [...roles, { value: '', role: 'auditor' }].map((one, at) => {
+  return [...roles, { value: '', role: 'auditor' }].map((mapping, at) => {
     const update = (change: object): void =>
-      onChange([...roles.slice(0, at), { ...one, ...change }, ...roles.slice(at + 1)]);
+      onChange([...roles.slice(0, at), { ...mapping, ...change }, ...roles.slice(at + 1)]);
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended, and their text changes during typing.
       <Group key={at} grow gap="sm">
         <TextField
           label={t('provider.value')}
-          value={one.value}
+          value={mapping.value}
           onChange={(input) => update({ value: input })}
         />
         <SelectField
           label={t('provider.role')}
           data={choices}
-          value={one.role}
+          value={mapping.role}
           onChange={(choice) => update({ role: choice })}
         />
       </Group>

@@ -66,7 +66,7 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
         explanation={t('signInSettings.saveText')}
         saved={t('signInSettings.saved')}
         queryKey={[]}
-        onSave={(chosen, reason) => api.signIn.setPolicy.mutate({ ...chosen, reason })}
+        onSave={(edited, reason) => api.signIn.setPolicy.mutate({ ...edited, reason })}
       >
         {(form) =>
           (['secondFactor', 'confirmDangerous'] as const).map((name) => (
@@ -125,13 +125,13 @@ function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state
     else setCreated(await api.signIn.makeBreakGlass.mutate({ reason }));
   };
   const creating = breakGlass?.enabled ? 'renew' : 'make';
-  const mark = (
+  const badge = (
     <StatusBadge tone={breakGlass?.enabled ? 'good' : 'none'}>
       {t(breakGlass?.enabled ? 'breakGlass.ready' : 'breakGlass.none')}
     </StatusBadge>
   );
   return (
-    <Surface title={t('breakGlass.title')} aside={mark}>
+    <Surface title={t('breakGlass.title')} aside={badge}>
       <Stack gap="sm">
         <BodyText>{t('breakGlass.lead')}</BodyText>
         {uses.map(({ id, address, openedAtMs }) => (

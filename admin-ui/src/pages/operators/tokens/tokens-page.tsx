@@ -22,7 +22,7 @@ import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { OperatorTabs } from '../operator-tabs.tsx';
 
-const makerOf = ({ maker }: TokenRow): string => maker.replace('operator/', '');
+const creatorOf = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
 
 export function TokensPage() {
   const { t } = useTranslation();
@@ -32,7 +32,7 @@ export function TokensPage() {
   const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
   const columns: Column<TokenRow>[] = [
     { label: t('tokens.name'), value: (row) => row.id },
-    { label: t('tokens.maker'), value: makerOf, filter: true },
+    { label: t('tokens.maker'), value: creatorOf, filter: true },
     { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
     { label: t('tokens.organisation'), value: (row) => row.organisation },
     { label: t('tokens.until'), value: (row) => row.untilMs, isTime: true },
@@ -84,7 +84,7 @@ function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) =
         <RowTitle long>{row.id}</RowTitle>
         <Caption long>
           {t('tokens.line', {
-            maker: makerOf(row),
+            maker: creatorOf(row),
             day: formatDate(row.untilMs),
             scope: row.scope.join(', '),
           })}

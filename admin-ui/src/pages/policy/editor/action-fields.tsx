@@ -133,7 +133,7 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
           unset="none"
           options={['', 'if-possible', 'required']}
           value={action.timeStamp ?? ''}
-          onChange={(demand) => onChange(withOptional(action, 'timeStamp', demand))}
+          onChange={(requirement) => onChange(withOptional(action, 'timeStamp', requirement))}
         />
       )}
     </Group>
@@ -146,14 +146,18 @@ const ordersWith = (own: readonly Method[]): readonly (readonly Method[])[] =>
 
 function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
   const { t } = useTranslation();
-  const named = (methods: readonly Method[]): string => methods.map((m) => t(`technology.${m}`)).join(', ');
+  const describeMethods = (methods: readonly Method[]): string =>
+    methods.map((m) => t(`technology.${m}`)).join(', ');
   return (
     <Group gap="xs">
       <SelectField
         aria-label={t('action.field.methods')}
         value={action.methods.join()}
         onChange={(choice) => onChange({ ...action, methods: choice.split(',') as Method[] })}
-        data={ordersWith(action.methods).map((methods) => ({ value: methods.join(), label: named(methods) }))}
+        data={ordersWith(action.methods).map((methods) => ({
+          value: methods.join(),
+          label: describeMethods(methods),
+        }))}
       />
       <OptionSelect
         name="otherwise"

@@ -40,9 +40,9 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
           key={name}
           name={name}
           words={commands[name] ?? name}
-          onChange={(words) => {
+          onChange={(keywords) => {
             const { [name]: _, ...others } = commands;
-            onChange(words === name ? others : { ...commands, [name]: words });
+            onChange(keywords === name ? others : { ...commands, [name]: keywords });
           }}
         >
           <Hint>{t(`commands.own.${name}`)}</Hint>
@@ -53,7 +53,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
           key={name}
           name={name}
           words={written}
-          onChange={(words) => onChange({ ...commands, [name]: words })}
+          onChange={(keywords) => onChange({ ...commands, [name]: keywords })}
         >
           <IconButton
             icon={IconTrash}
@@ -80,19 +80,19 @@ interface CommandRowProps {
   readonly name: string;
   readonly words: string | readonly string[];
   readonly children: ReactNode;
-  onChange(words: string | string[]): void;
+  onChange(keywords: string | string[]): void;
 }
 
 function parseKeywords(text: string): string | string[] {
   if (!text.includes(',')) return text;
-  const words = text.split(',').flatMap((word) => word.trim() || []);
-  return words.length > 1 ? words : (words[0] ?? '');
+  const keywords = text.split(',').flatMap((word) => word.trim() || []);
+  return keywords.length > 1 ? keywords : (keywords[0] ?? '');
 }
 
 /** Keeps the text as typed, so that a trailing comma can start the next keyword. */
-function CommandRow({ name, words, children, onChange }: CommandRowProps) {
+function CommandRow({ name, words: keywords, children, onChange }: CommandRowProps) {
   const { t } = useTranslation();
-  const [text, setText] = useState(() => [words].flat().join(', '));
+  const [text, setText] = useState(() => [keywords].flat().join(', '));
   return (
     <Group gap="sm">
       <RowTitle w={140} truncate>

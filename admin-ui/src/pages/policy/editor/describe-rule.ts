@@ -19,10 +19,10 @@ export function describeCondition(
   t: TFunction,
   inner = false,
 ): string {
-  const joined = (members: readonly Condition[], word: string): string => {
+  const joined = (members: readonly Condition[], conjunction: string): string => {
     const text = members
       .map((member) => describeCondition(member, kinds, t, members.length > 1))
-      .join(` ${word} `);
+      .join(` ${conjunction} `);
     return inner && members.length > 1 ? `(${text})` : text;
   };
   if ('all' in condition)
@@ -77,11 +77,11 @@ function describeSingle(kind: SingleKind, field: ConditionField, operand: unknow
 
 function describeTime(
   { weekdays = [], hours, days, from, until, zone }: Time,
-  known: readonly string[],
+  allWeekdays: readonly string[],
   phrase: (name: string, params?: object) => string,
   t: TFunction,
 ): string {
-  const names = weekdays.map((day) => weekdayName(known.indexOf(day), i18next.language));
+  const names = weekdays.map((day) => weekdayName(allWeekdays.indexOf(day), i18next.language));
   return [
     ...(names.length > 0 ? [names.join(` ${t('words.or')} `)] : []),
     ...(days === undefined ? [] : [phrase('days', { value: days })]),
@@ -120,8 +120,8 @@ const describeKinds = (kinds: readonly string[], t: TFunction): string =>
 
 function describeVerify({ tagSubject, inBody }: Extract<Action, { do: 'verify' }>, t: TFunction): string {
   const subject = { problems: 'verifyTagProblems', true: 'verifyTag', false: 'verify' }[String(tagSubject)];
-  const words = t(`actionWords.${subject}`);
-  return inBody ? `${words} (${t(`inBody.${inBody}`)})` : words;
+  const description = t(`actionWords.${subject}`);
+  return inBody ? `${description} (${t(`inBody.${inBody}`)})` : description;
 }
 
 function describeAction(action: Action, t: TFunction): string {
@@ -179,8 +179,8 @@ function describeAction(action: Action, t: TFunction): string {
 }
 
 export function describePass(pass: Pass, t: TFunction): string[] {
-  const words = pass.actions.map((action) => describeAction(action, t));
+  const description = pass.actions.map((action) => describeAction(action, t));
   return pass.deliverTo === undefined
-    ? words
-    : [...words, t('actionWords.deliverTo', { address: pass.deliverTo })];
+    ? description
+    : [...description, t('actionWords.deliverTo', { address: pass.deliverTo })];
 }

@@ -10,11 +10,11 @@ import { Hint, Problems } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { withOptional } from './shared-fields.tsx';
 
-type Named = Readonly<Record<string, readonly string[]>>;
+type NamedLists = Readonly<Record<string, readonly string[]>>;
 
 interface NamesEditorProps {
   readonly texts: 'lists' | 'namedDays';
-  readonly named: Named;
+  readonly named: NamedLists;
   readonly problems: readonly string[];
   onChange(named: Record<string, string[]>): void;
 }
@@ -27,7 +27,9 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
   const form = useForm({ name: '' });
   const { name } = form.values;
   const valid = NAME.test(name) && !Object.hasOwn(named, name);
-  const all = Object.fromEntries(Object.entries(named).map(([one, entries]) => [one, [...entries]]));
+  const all = Object.fromEntries(
+    Object.entries(named).map(([listName, entries]) => [listName, [...entries]]),
+  );
   const add = form.onSubmit(() => {
     if (!valid) return;
     onChange({ ...all, [name]: [] });
@@ -36,18 +38,18 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
   return (
     <Card title={t(`${texts}.title`)}>
       <Hint>{t(`${texts}.text`)}</Hint>
-      {Object.entries(all).map(([one, entries]) => (
-        <Group key={one} gap="sm" align="flex-start" wrap="nowrap">
+      {Object.entries(all).map(([listName, entries]) => (
+        <Group key={listName} gap="sm" align="flex-start" wrap="nowrap">
           <Entries
-            label={one}
-            name={t(`${texts}.entries`, { name: one })}
+            label={listName}
+            name={t(`${texts}.entries`, { name: listName })}
             entries={entries}
-            onChange={(changed) => onChange({ ...all, [one]: changed })}
+            onChange={(changed) => onChange({ ...all, [listName]: changed })}
           />
           <IconButton
             icon={IconTrash}
-            label={t(`${texts}.remove`, { name: one })}
-            onClick={() => onChange(withOptional(all, one, ''))}
+            label={t(`${texts}.remove`, { name: listName })}
+            onClick={() => onChange(withOptional(all, listName, ''))}
           />
         </Group>
       ))}

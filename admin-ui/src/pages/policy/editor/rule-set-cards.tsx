@@ -42,18 +42,18 @@ const NO_PROBLEMS: readonly string[] = [];
 function problemsByRule(problems: readonly SourceProblem[]): ReadonlyMap<number, readonly string[]> {
   const ruleProblems = new Map<number, string[]>();
   for (const { path, message } of problems) {
-    const [part, index, ...place] = path.split('.');
+    const [part, index, ...fieldPath] = path.split('.');
     if (part !== 'rules' || index === undefined) continue;
     const known = ruleProblems.get(Number(index)) ?? [];
-    ruleProblems.set(Number(index), [...known, `${place.join(' ')}: ${message}`]);
+    ruleProblems.set(Number(index), [...known, `${fieldPath.join(' ')}: ${message}`]);
   }
   return ruleProblems;
 }
 
 const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]): string[] =>
   problems.flatMap(({ path, message }) => {
-    const [first, ...place] = path.split('.');
-    return first === part ? [`${place.join(' ')}: ${message}`] : [];
+    const [first, ...fieldPath] = path.split('.');
+    return first === part ? [`${fieldPath.join(' ')}: ${message}`] : [];
   });
 
 /** Omits the key if there are no names, so that older gateways can still read the rule set. */
@@ -92,7 +92,7 @@ export function RuleSetCards({ ruleSet, problems, onChange }: RuleSetCardsProps)
   const { rules } = ruleSet;
   const ruleProblems = useMemo(() => problemsByRule(problems), [problems]);
   // A stable callback, so that typing in one rule does not re-render a thousand others.
-  const use = useCallback(
+  const handleTool = useCallback(
     (tool: RuleTool, index: number): void => {
       flushSync(() => {
         if (tool !== 'edit') onChange((current) => ({ ...current, rules: applyTool(current, tool, index) }));
@@ -139,7 +139,7 @@ export function RuleSetCards({ ruleSet, problems, onChange }: RuleSetCardsProps)
         index={index}
         isLast={index === rules.length - 1}
         problems={ruleProblems.get(index) ?? NO_PROBLEMS}
-        onTool={use}
+        onTool={handleTool}
       />
     );
   return (
@@ -225,7 +225,7 @@ const meetingRule = (name: string): Rule => ({
   passes: [{ actions: [{ do: 'nothing' }] }],
 });
 
-function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
+function protectsMeetingRequests({ rules, meetingRequests }: RuleSet): boolean {
   if (meetingRequests !== undefined) return false; // The operator has made an explicit choice.
   const actions = rules.flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   const protects = actions.some((action) => action.do === 'encrypt' || action.do === 'sign');
@@ -235,7 +235,7 @@ function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
 /** Suggests a rule that leaves meeting requests unchanged, as long as no rule tests for them. */
 function MeetingRuleSuggestion({ ruleSet, onAdd }: { ruleSet: RuleSet; onAdd(rule: Rule): void }) {
   const { t } = useTranslation();
-  if (!protectsRequests(ruleSet)) return null;
+  if (!protectsMeetingRequests(ruleSet)) return null;
   return (
     <Notice tone="calm" title={t('rules.meetings.title')}>
       <Stack gap="xs" align="flex-start">

@@ -16,9 +16,9 @@ export function KeyKinds({ value: kinds, onChange }: FieldProps<KeyKind[]>) {
       aria-label={t('action.field.kinds')}
       value={kinds.join()}
       onChange={(choice) => onChange(choice.split(',') as KeyKind[])}
-      data={KEY_KINDS.map((some) => ({
-        value: some.join(),
-        label: some.map((kind) => t(`technology.${kind}`)).join(', '),
+      data={KEY_KINDS.map((combination) => ({
+        value: combination.join(),
+        label: combination.map((kind) => t(`technology.${kind}`)).join(', '),
       }))}
     />
   );
@@ -61,7 +61,7 @@ export function LinkFilesFields({ action, onChange }: ActionProps<'linkFiles'>) 
         suffix=" MB"
         allowDecimal
         value={action.above}
-        onChange={(above) => onChange({ ...action, above })}
+        onChange={(thresholdMb) => onChange({ ...action, above: thresholdMb })}
       />
       <OptionSelect
         name="otherwise"
@@ -96,7 +96,7 @@ export function VerifyFields({ action, onChange }: ActionProps<'verify'>) {
         texts="inBody"
         options={['none', 'top', 'bottom']}
         value={action.inBody ?? 'none'}
-        onChange={(place) => onChange(withOptional(action, 'inBody', place === 'none' ? '' : place))}
+        onChange={(position) => onChange(withOptional(action, 'inBody', position === 'none' ? '' : position))}
       />
     </Group>
   );

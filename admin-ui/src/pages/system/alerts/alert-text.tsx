@@ -1,7 +1,7 @@
 /** Translates an alert and links to the page where it can be resolved. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { Alarm } from '../../../api/types.ts';
+import type { Alert } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { TextLink } from '../../../components/links.tsx';
 
@@ -23,7 +23,7 @@ const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
 };
 
 export function alertText(
-  { code, facts }: Pick<Alarm, 'code' | 'facts'>,
+  { code, facts }: Pick<Alert, 'code' | 'facts'>,
   t: TFunction,
 ): { what: string; todo: string } {
   const all = { ...facts, process: t(`process.${facts.name}`, '') };
@@ -31,7 +31,7 @@ export function alertText(
 }
 
 /** Renders nothing if the operator may not view the page. */
-export function AlertLink({ page }: Pick<Alarm, 'page'>) {
+export function AlertLink({ page }: Pick<Alert, 'page'>) {
   const { t } = useTranslation();
   const can = useCan();
   const needs = Object.entries(REQUIRED_PROCEDURES).find(([start]) => page.startsWith(start))?.[1];

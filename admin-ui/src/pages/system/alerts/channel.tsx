@@ -25,7 +25,7 @@ interface ChannelItemProps {
 export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const { name, kind, target, least, sentAtMs, failure } = channel;
+  const { name, kind, target, least: minSeverity, sentAtMs, failure } = channel;
   const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
   const button = (needs: string, text: string, onClick: () => void, loading = false) =>
     can(needs) && (
@@ -36,7 +36,7 @@ export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
   return (
     <Stack className="sg-row" gap={4}>
       <RowTitle>{name}</RowTitle>
-      <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}</LongText>
+      <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${minSeverity}`)].join(' · ')}</LongText>
       {failure !== null && (
         <StatusBadge tone="bad" wraps>
           {t('alarms.fails', {
@@ -75,7 +75,7 @@ interface ChannelDialogProps {
 }
 
 /** Adds or edits an alert channel. */
-export function ChannelDialog({ channel, taken, onClose }: ChannelDialogProps) {
+export function ChannelDialog({ channel, taken: existingChannels, onClose }: ChannelDialogProps) {
   const { t } = useTranslation();
   const isTargetHidden = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
   const form = useForm({
@@ -86,15 +86,15 @@ export function ChannelDialog({ channel, taken, onClose }: ChannelDialogProps) {
     file: null as File | null,
     least: channel?.least ?? 'amber',
   });
-  const { name, kind, target, secret, file, least } = form.values;
-  const isTaken = channel === null && taken.some((one) => one.name === name);
+  const { name, kind, target, secret, file, least: minSeverity } = form.values;
+  const isDuplicateName = channel === null && existingChannels.some((one) => one.name === name);
   const entered = {
     ...(target.trim() !== '' && { target }),
     ...(kind === 'webhook' && secret !== '' && { secret }),
   };
   const save = async (reason: string): Promise<void> => {
     const trusted = kind === 'webhook' && file && { trusted: { base64: await fileAsBase64(file) } };
-    await api.alarms.setChannel.mutate({ name, kind, least, ...entered, ...trusted, reason });
+    await api.alarms.setChannel.mutate({ name, kind, least: minSeverity, ...entered, ...trusted, reason });
   };
   const kinds = {
     mail: t('alarms.kind.mail'),
@@ -106,7 +106,7 @@ export function ChannelDialog({ channel, taken, onClose }: ChannelDialogProps) {
       title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
       explanation={t('alarms.dialogText')}
       action={t('alarms.save')}
-      blocked={name === '' || isTaken || (!isTargetHidden && target.trim() === '')}
+      blocked={name === '' || isDuplicateName || (!isTargetHidden && target.trim() === '')}
       onClose={onClose}
       onConfirm={save}
       invalidates={[['alarms', 'channels']]}
@@ -115,7 +115,7 @@ export function ChannelDialog({ channel, taken, onClose }: ChannelDialogProps) {
         data-autofocus
         label={t('alarms.field.name')}
         {...form.parsed('name', (text) => text.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
-        error={isTaken && t('alarms.taken')}
+        error={isDuplicateName && t('alarms.taken')}
         maxLength={40}
         readOnly={channel !== null}
         required

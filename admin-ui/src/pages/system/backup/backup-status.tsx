@@ -20,7 +20,7 @@ export function detailOf({ end }: BackupRun, t: TFunction): string {
 
 export function BackupStatus({ state }: { state: BackupState }) {
   const { t } = useTranslation();
-  const { plan, lastTested, failed, running, isOld, nextAtMs } = state;
+  const { plan, lastTested, failed, running, isOld: isOverdue, nextAtMs } = state;
   return (
     <Stack gap="xs">
       {failed && (
@@ -31,7 +31,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
         </Text>
       )}
       <Text size="sm" component="div">
-        <StatusBadge tone={lastTested && !isOld && !failed ? 'good' : 'warn'} wraps>
+        <StatusBadge tone={lastTested && !isOverdue && !failed ? 'good' : 'warn'} wraps>
           {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
         </StatusBadge>{' '}
         {lastTested && <RelativeTime atMs={lastTested.begunAt} />}

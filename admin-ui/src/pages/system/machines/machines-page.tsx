@@ -94,8 +94,8 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
 function Facts({ state }: { state: MachineState }) {
   const { t, i18n } = useTranslation();
   const { runLevel, logLevel, mails } = state;
-  const left = mails.inLine + mails.fresh;
-  const end = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
+  const remaining = mails.inLine + mails.fresh;
+  const drainedTextKey = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
   const lines = [
     t('machines.mails', mails),
     t('machines.about', {
@@ -122,7 +122,7 @@ function Facts({ state }: { state: MachineState }) {
           title={
             runLevel.level === 'stopped'
               ? t('machines.halted')
-              : t(left > 0 ? 'machines.drain.left' : end, { count: left })
+              : t(remaining > 0 ? 'machines.drain.left' : drainedTextKey, { count: remaining })
           }
         >
           {t('machines.since', {
@@ -206,11 +206,11 @@ function MachineDialog({ action, ...props }: DialogProps & { readonly action: Ma
         {...callbacks}
       />
     );
-  const isSpecial = action.process === 'web' || action.process === 'hsm';
+  const hasOwnText = action.process === 'web' || action.process === 'hsm';
   return (
     <ReasonDialog
       title={t('machines.restart.title', { gateway, process: action.process })}
-      explanation={t(`machines.restart.${isSpecial ? action.process : 'text'}`)}
+      explanation={t(`machines.restart.${hasOwnText ? action.process : 'text'}`)}
       action={t('machines.restart.action')}
       onConfirm={(reason) => api.system.restart.mutate({ gateway, ...action, reason })}
       success={t(action.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}

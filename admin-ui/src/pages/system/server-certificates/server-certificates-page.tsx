@@ -24,7 +24,7 @@ const SOON_MS = 14 * 86_400_000; // The same threshold as the alert.
 export function ServerCertificatesPage() {
   const { t } = useTranslation();
   const [open, setOpen] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
-  const [hasChangedPage, setHasChangedPage] = useState(false);
+  const [hasSwitchedToHttps, setHasSwitchedToHttps] = useState(false);
   const query = useQuery({
     queryKey: ['server-certificates'],
     queryFn: () => api.serverCertificates.list.query(),
@@ -34,7 +34,7 @@ export function ServerCertificatesPage() {
     <>
       <PageHeader title={t('servers.title')} lead={t('servers.lead')} />
       <SystemTabs />
-      {hasChangedPage && (
+      {hasSwitchedToHttps && (
         <Notice tone="calm">{t('servers.byHttps', { address: `https://${location.host}/` })}</Notice>
       )}
       <QueryResult query={query}>
@@ -50,7 +50,7 @@ export function ServerCertificatesPage() {
           hostname={query.data?.hostname ?? ''}
           onClose={() => setOpen(null)}
           onDone={() => {
-            setHasChangedPage(
+            setHasSwitchedToHttps(
               open.row.server === 'web' && open.row.source === 'none' && open.method !== 'stop',
             );
             void query.refetch();
@@ -72,7 +72,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
     ['own', can('serverCertificates.useOwnAuthority') && row.mayUseOwnAuthority && source !== 'own-ca'],
     ['stop', can('serverCertificates.stopOrdering') && acme !== null],
   ];
-  const mark = certificate ? (
+  const badge = certificate ? (
     <StatusBadge tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
       {t(leftMs < 0 ? 'servers.ended' : 'servers.until', {
         day: formatDate(certificate.notAfterMs),
@@ -83,7 +83,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
   );
   const order = acme && { directory: acme.directory, at: formatDateTime(acme.dueAtMs) };
   return (
-    <Card title={t(`servers.name.${server}`)} aside={mark} gap="xs">
+    <Card title={t(`servers.name.${server}`)} aside={badge} gap="xs">
       <BodyText>{t(`servers.source.${source}`)}</BodyText>
       {certificate && (
         <LongText>

@@ -44,7 +44,7 @@ export function SettingsPage() {
 function Entries({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [chosen, setChosen] = useState<SettingsEntry | null>(null);
+  const [editing, setEditing] = useState<SettingsEntry | null>(null);
   const { node, file, problem, pending, isWritable } = state;
   if (problem !== null)
     return (
@@ -52,12 +52,12 @@ function Entries({ state }: { state: SettingsState }) {
         {problem}
       </Notice>
     );
-  const who = ({ keeper }: SettingsEntry): string =>
-    keeper === null ? t('settings.machineOnly') : t(`role.${keeper}-operator`);
+  const describeRole = ({ keeper: owningRole }: SettingsEntry): string =>
+    owningRole === null ? t('settings.machineOnly') : t(`role.${owningRole}-operator`);
   const columns = [
     { label: t('settings.entry'), value: ({ name }: SettingsEntry) => name },
     { label: t('settings.value'), value: ({ value }: SettingsEntry) => value },
-    { label: t('settings.who'), value: who, filter: true },
+    { label: t('settings.who'), value: describeRole, filter: true },
   ];
   const renderRow = (entry: SettingsEntry) => (
     <Group key={entry.name} className="sg-row" justify="space-between" align="flex-start" gap="xs">
@@ -66,14 +66,16 @@ function Entries({ state }: { state: SettingsState }) {
         <pre className="sg-source" style={{ padding: 0 }}>
           {entry.value || t('settings.none')}
         </pre>
-        <Caption>{[who(entry), ...(entry.isWritten ? [] : [t('settings.default')])].join(' · ')}</Caption>
+        <Caption>
+          {[describeRole(entry), ...(entry.isWritten ? [] : [t('settings.default')])].join(' · ')}
+        </Caption>
       </div>
       {pending.includes(entry.name) && <StatusBadge tone="warn">{t('settings.waits')}</StatusBadge>}
       {isWritable && entry.keeper !== null && can(PROCEDURES[entry.keeper]) && (
         <SecondaryButton
           size="xs"
           aria-label={t('settings.changeOf', { name: entry.name })}
-          onClick={() => setChosen(entry)}
+          onClick={() => setEditing(entry)}
         >
           {t('settings.change')}
         </SecondaryButton>
@@ -89,7 +91,7 @@ function Entries({ state }: { state: SettingsState }) {
       )}
       <LongText>{t('settings.whose', { node, file })}</LongText>
       <ListCard name={t('settings.title')} rows={state.entries} columns={columns} renderRow={renderRow} />
-      {chosen && <EntryDialog entry={chosen} onClose={() => setChosen(null)} />}
+      {editing && <EntryDialog entry={editing} onClose={() => setEditing(null)} />}
     </Stack>
   );
 }

@@ -24,8 +24,8 @@ export const CHOICES: Readonly<Record<string, readonly string[]>> = {
 
 const isCloud = ({ server }: StepValues): boolean => server === 'exchange-online' || server === 'google';
 
-const serverFields = (known: object | null | undefined): StepValues => {
-  const { host = '', port = 25, tls = 'opportunistic' } = (known ?? {}) as Partial<Server>;
+const serverFields = (saved: object | null | undefined): StepValues => {
+  const { host = '', port = 25, tls = 'opportunistic' } = (saved ?? {}) as Partial<Server>;
   return { host, port: String(port), tls };
 };
 const serverOf = ({ host = '', port, tls }: StepValues) => ({
@@ -48,10 +48,10 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
     toAnswers: ({ domains = '' }) => ({ domains: splitList(domains) }),
   },
   mailServer: {
-    initialValues: ({ answers: { mailServer: known } }) => ({
-      server: known?.kind ?? 'postfix',
-      ...serverFields(known),
-      peers: known && 'peers' in known ? known.peers.join(', ') : '',
+    initialValues: ({ answers: { mailServer: saved } }) => ({
+      server: saved?.kind ?? 'postfix',
+      ...serverFields(saved),
+      peers: saved && 'peers' in saved ? saved.peers.join(', ') : '',
     }),
     visibleFields: (form) => (isCloud(form) ? ['server'] : ['server', 'host', 'port', 'peers', 'tls']),
     toAnswers: (form) => ({
@@ -86,8 +86,8 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
   authority: {
     initialValues: ({ answers: { authority, hostname } }) => {
       const crlUrl = hostname ? `http://${hostname}/crl/internal.crl` : '';
-      const { kind = 'own', ...known } = authority ?? {};
-      return { source: kind, organization: '', country: '', crlUrl, ...known };
+      const { kind = 'own', ...saved } = authority ?? {};
+      return { source: kind, organization: '', country: '', crlUrl, ...saved };
     },
     visibleFields: ({ source }, { authority }) => {
       if (!authority.mayBeNamed) return [];

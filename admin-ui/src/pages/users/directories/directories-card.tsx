@@ -25,7 +25,7 @@ export function DirectoriesCard() {
   const [editing, setEditing] = useState<DirectorySettings | null>(null);
   const [previewing, setPreviewing] = useState<string | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const [isOnce, setOnce] = useState(false);
+  const [isImportOpen, setImportOpen] = useState(false);
   const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
   const rows: readonly DirectoryRow[] = query.data ?? [];
   return (
@@ -68,7 +68,7 @@ export function DirectoriesCard() {
           </SecondaryButton>
         )}
         {can('directory.read') && (
-          <SecondaryButton onClick={() => setOnce(true)}>{t('once.title')}</SecondaryButton>
+          <SecondaryButton onClick={() => setImportOpen(true)}>{t('once.title')}</SecondaryButton>
         )}
       </Group>
       {editing && (
@@ -82,7 +82,7 @@ export function DirectoriesCard() {
           }}
         />
       )}
-      {isOnce && <OneTimeImportDialog onClose={() => setOnce(false)} />}
+      {isImportOpen && <OneTimeImportDialog onClose={() => setImportOpen(false)} />}
       {previewing !== null && <SyncDialog name={previewing} onClose={() => setPreviewing(null)} />}
       <ReasonDialog
         opened={removing !== null}

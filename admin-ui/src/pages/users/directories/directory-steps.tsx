@@ -22,13 +22,13 @@ export interface StepProps {
   readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
 }
 
-export function ServerStep({ form, isNew, once }: StepProps) {
+export function ServerStep({ form, isNew, once: oneTimePurpose }: StepProps) {
   const { t } = useTranslation();
   const { servers } = form.values;
   const invalidServer = servers.find((one) => !isServer(one));
   return (
     <>
-      {isNew && !once && (
+      {isNew && !oneTimePurpose && (
         <TextInput
           data-autofocus
           label={t('directories.name')}
@@ -41,10 +41,10 @@ export function ServerStep({ form, isNew, once }: StepProps) {
       <TagsInput
         data-autofocus
         label={t('directories.servers')}
-        description={!once && t('directories.serversHelp')}
+        description={!oneTimePurpose && t('directories.serversHelp')}
         placeholder={servers.length === 0 ? 'dc1.example.org' : undefined}
         value={[...servers]}
-        maxTags={once ? 1 : 10}
+        maxTags={oneTimePurpose ? 1 : 10}
         acceptValueOnBlur
         required
         error={
@@ -58,7 +58,7 @@ export function ServerStep({ form, isNew, once }: StepProps) {
   );
 }
 
-export function BindStep({ form, isNew, once }: StepProps) {
+export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
   const { user } = form.values;
   const { t } = useTranslation();
   return (
@@ -66,7 +66,7 @@ export function BindStep({ form, isNew, once }: StepProps) {
       <TextField
         data-autofocus
         label={t('directories.user')}
-        description={!once && t('directories.userHelp')}
+        description={!oneTimePurpose && t('directories.userHelp')}
         placeholder="sealgate@example.org"
         autoComplete="off"
         maxLength={500}
@@ -75,7 +75,9 @@ export function BindStep({ form, isNew, once }: StepProps) {
       />
       <PasswordInput
         label={t('keyServers.password')}
-        description={!once && (isNew ? t('directories.passwordHelp') : t('directories.passwordKept'))}
+        description={
+          !oneTimePurpose && (isNew ? t('directories.passwordHelp') : t('directories.passwordKept'))
+        }
         autoComplete="new-password"
         value={user?.password ?? ''}
         onChange={(event) =>
@@ -86,7 +88,7 @@ export function BindStep({ form, isNew, once }: StepProps) {
   );
 }
 
-export function UsersStep({ form, once }: StepProps) {
+export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
   const { columns, follow } = form.values;
   const { t } = useTranslation();
   return (
@@ -99,7 +101,7 @@ export function UsersStep({ form, once }: StepProps) {
         maxLength={500}
         {...form.field('base')}
       />
-      {once !== 'groups' && (
+      {oneTimePurpose !== 'groups' && (
         <TextInput
           label={t('directories.filter')}
           description={t('directories.filterHelp')}
@@ -108,7 +110,7 @@ export function UsersStep({ form, once }: StepProps) {
           {...form.field('peopleFilter')}
         />
       )}
-      {(!once || once === 'groups') && (
+      {(!oneTimePurpose || oneTimePurpose === 'groups') && (
         <TextInput
           label={t('directories.groupsFilter')}
           description={t('directories.groupsFilterHelp')}
@@ -116,7 +118,7 @@ export function UsersStep({ form, once }: StepProps) {
           {...form.field('groupsFilter')}
         />
       )}
-      {(!once || once === 'people') && (
+      {(!oneTimePurpose || oneTimePurpose === 'people') && (
         <TagsInput
           label={t('directories.columns')}
           description={t('directories.columnsHelp')}
@@ -126,7 +128,7 @@ export function UsersStep({ form, once }: StepProps) {
           onChange={(names) => form.setValues({ columns: names })}
         />
       )}
-      {(!once || once === 'people' || once === 'groups') && (
+      {(!oneTimePurpose || oneTimePurpose === 'people' || oneTimePurpose === 'groups') && (
         <TagsInput
           label={t('directories.follow')}
           description={t('directories.followHelp')}
@@ -176,14 +178,14 @@ export function SeatsStep({ form }: StepProps) {
 
 type Lookup = NonNullable<DirectorySettings['lookup']>;
 
-const DEFAULTS: Lookup = {
+const DEFAULT_LOOKUP: Lookup = {
   partners: [],
   answerMinutes: 15,
   lastKnownHours: 24,
   waitMinutes: 10,
   otherwise: 'hold',
 };
-const TIMES = [
+const LOOKUP_FIELDS = [
   ['answerMinutes', 1, 1440],
   ['lastKnownHours', 0, 720],
   ['waitMinutes', 0, 120],
@@ -200,7 +202,7 @@ export function LookupStep({ form }: StepProps) {
         label={t('directories.lookup.on')}
         description={t('directories.lookup.help')}
         checked={lookup !== null}
-        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? DEFAULTS : null })}
+        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? DEFAULT_LOOKUP : null })}
       />
       {lookup && (
         <>
@@ -213,7 +215,7 @@ export function LookupStep({ form }: StepProps) {
             acceptValueOnBlur
             onChange={form.field('lookup.partners').onChange}
           />
-          {TIMES.map(([name, min, max]) => (
+          {LOOKUP_FIELDS.map(([name, min, max]) => (
             <NumberField
               key={name}
               label={t(`directories.lookup.${name}`)}
@@ -257,7 +259,7 @@ export function CertificatesStep({ form }: StepProps) {
   );
 }
 
-const NUMBERS = [
+const SYNC_FIELDS = [
   ['everyMinutes', 5, 10_080],
   ['vanishPercentMax', 0, 100],
   ['patienceHours', 1, 8760],
@@ -268,7 +270,7 @@ export function ReadingStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
-      {NUMBERS.map(([name, min, max]) => (
+      {SYNC_FIELDS.map(([name, min, max]) => (
         <NumberField
           key={name}
           label={t(`directories.reading.${name}`)}

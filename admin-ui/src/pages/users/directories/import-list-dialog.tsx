@@ -27,14 +27,14 @@ interface ImportListDialogProps {
   onClose(): void;
 }
 
-export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
+export function ImportListDialog({ read: directoryData, onClose }: ImportListDialogProps) {
   const { t } = useTranslation();
   const [file, setFile] = useState<File | null>(null);
-  const [options, setOptions] = useState({ ...DEFAULT_OPTIONS, columns: read?.columns ?? [] });
+  const [options, setOptions] = useState({ ...DEFAULT_OPTIONS, columns: directoryData?.columns ?? [] });
   const form = useForm({ confirmed: false });
   const { confirmed } = form.values;
-  const hasInput = file !== null || read !== undefined;
-  const content = async (): Promise<string> => (file ? gzipAsBase64(file) : (read?.base64 ?? ''));
+  const hasInput = file !== null || directoryData !== undefined;
+  const content = async (): Promise<string> => (file ? gzipAsBase64(file) : (directoryData?.base64 ?? ''));
   const preview = useQuery({
     queryKey: ['import-preview', file?.name, file?.size, file?.lastModified, options],
     queryFn: async () => api.directory.preview.mutate({ ...options, base64: await content() }),
@@ -43,7 +43,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
     retry: false,
     gcTime: 0, // The lists may change in the meantime.
   });
-  const shown = !hasInput || preview.isError ? null : (preview.data ?? null);
+  const previewData = !hasInput || preview.isError ? null : (preview.data ?? null);
   const change = (next: Partial<Options>): void => {
     setOptions({ ...options, ...next });
     form.setValues({ confirmed: false });
@@ -53,17 +53,17 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   return (
     <ReasonDialog
       title={t('directory.import')}
-      explanation={t(read ? 'once.importText' : 'directory.importText')}
+      explanation={t(directoryData ? 'once.importText' : 'directory.importText')}
       action={t('directory.take')}
-      blocked={shown === null || preview.isFetching || (shown.mustConfirm && !confirmed)}
+      blocked={previewData === null || preview.isFetching || (previewData.mustConfirm && !confirmed)}
       onClose={onClose}
       onConfirm={importList}
-      success={t('directory.imported', { list: shown?.list ?? '' })}
+      success={t('directory.imported', { list: previewData?.list ?? '' })}
       invalidates={[['directory']]}
     >
       <Stack>
-        {read ? (
-          <SkippedReferrals hosts={read.notAsked} />
+        {directoryData ? (
+          <SkippedReferrals hosts={directoryData.notAsked} />
         ) : (
           <FileInput
             label={t('people.listFile')}
@@ -76,11 +76,13 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
           />
         )}
         <ErrorNotice error={preview.error} />
-        {shown && (
+        {previewData && (
           <>
-            <ImportOptions preview={shown} options={options} onChange={change} />
-            <ImportPreviewView preview={shown} />
-            {shown.mustConfirm && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
+            <ImportOptions preview={previewData} options={options} onChange={change} />
+            <ImportPreviewView preview={previewData} />
+            {previewData.mustConfirm && (
+              <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />
+            )}
           </>
         )}
       </Stack>

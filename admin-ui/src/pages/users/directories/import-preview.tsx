@@ -7,12 +7,22 @@ import { RowTitle } from '../../../components/text.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   const { t } = useTranslation();
-  const { added, changed, gone, losing, problems, attributes, idleRules, circles, withoutAddress } = preview;
+  const {
+    added,
+    changed,
+    gone: removed,
+    losing,
+    problems,
+    attributes,
+    idleRules,
+    circles: cycles,
+    withoutAddress,
+  } = preview;
   return (
     <>
       <Notice tone={preview.mustConfirm ? 'warn' : 'calm'}>
         <RowTitle>
-          {t('directory.counts', { added: added.count, changed: changed.count, gone: gone.count })}
+          {t('directory.counts', { added: added.count, changed: changed.count, gone: removed.count })}
         </RowTitle>
         {preview.kind === 'people' && (
           <div>{t('directory.attributes', { names: attributes.join(', ') || '–' })}</div>
@@ -33,7 +43,7 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
         first={changed.first.map(({ name, what }) => `${name}: ${what}`)}
         count={changed.count}
       />
-      <SampleList title={t('directory.gone')} {...gone} />
+      <SampleList title={t('directory.gone')} {...removed} />
       {problems.count > 0 && (
         <Notice tone="warn" title={t('directory.notRead', { count: problems.count })}>
           {problems.first.map(({ line, message }) => (
@@ -50,7 +60,7 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
           ))}
         </Notice>
       )}
-      {circles.length > 0 && <GroupCycles circles={circles} />}
+      {cycles.length > 0 && <GroupCycles circles={cycles} />}
     </>
   );
 }
@@ -82,12 +92,12 @@ export function SampleList({ title, first, count }: SampleListProps) {
 }
 
 /** Groups that contain each other. This is harmless but never intended. */
-export function GroupCycles({ circles }: { circles: readonly (readonly string[])[] }) {
+export function GroupCycles({ circles: cycles }: { circles: readonly (readonly string[])[] }) {
   const { t } = useTranslation();
   return (
     <Notice tone="warn" title={t('directory.circles')}>
-      {circles.map((circle) => (
-        <div key={circle.join()}>{[...circle, circle[0]].join(' → ')}</div>
+      {cycles.map((cycle) => (
+        <div key={cycle.join()}>{[...cycle, cycle[0]].join(' → ')}</div>
       ))}
     </Notice>
   );

@@ -40,12 +40,12 @@ export const isServer = (text: string): boolean => /^ldaps?:\/\/[^\s/?#@]+$/.tes
 
 /** A second directory must not replace the lists of the first one. */
 export function newDirectory(others: readonly DirectorySettings[]): DirectorySettings {
-  const taken = new Set(
+  const usedNames = new Set(
     others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]).map((one) => one.toLowerCase()),
   );
   const unusedName = (name: string): string => {
     let candidate = name;
-    for (let number = 2; taken.has(candidate); number += 1) candidate = `${name} ${number}`;
+    for (let number = 2; usedNames.has(candidate); number += 1) candidate = `${name} ${number}`;
     return candidate;
   };
   return { ...NEW_DIRECTORY, peopleList: unusedName('people'), groupsList: unusedName('groups') };

@@ -25,8 +25,8 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
   const halts = preview.data?.halts ?? [];
   const sync = async (reason: string): Promise<void> => {
     // The sync reads the directory again, so mass removals that the preview did not show must not count as confirmed.
-    const isSeen = preview.data?.isStarted === false || halts.length > 0;
-    await api.directories.sync.mutate({ name, confirmed: isSeen, reason });
+    const isConfirmed = preview.data?.isStarted === false || halts.length > 0;
+    await api.directories.sync.mutate({ name, confirmed: isConfirmed, reason });
   };
   return (
     <ReasonDialog
@@ -40,7 +40,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
       invalidates={[['directories'], ['directory'], ['people'], ['certificates']]}
     >
       <QueryResult query={preview}>
-        {({ people, groups, seats, certificates, published, notAsked }) => (
+        {({ people, groups, seats, certificates, published, notAsked: skippedReferrals }) => (
           <Stack gap="sm">
             {halts.length > 0 && (
               <Notice tone="warn" title={t('directories.muchVanishes')}>
@@ -52,7 +52,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
                 )}
               </Notice>
             )}
-            <SkippedReferrals hosts={notAsked} />
+            <SkippedReferrals hosts={skippedReferrals} />
             <Text fw={600}>{t('directories.people', { count: people.size })}</Text>
             <ImportPreviewView preview={people} />
             {groups && (
@@ -74,11 +74,19 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
 
 function Seats({ seats }: { seats: SeatsPreview }) {
   const { t } = useTranslation();
-  const { size, given, retired, renamed, operators, strangers, emptyGroups } = seats;
+  const {
+    size,
+    given: assigned,
+    retired,
+    renamed,
+    operators,
+    strangers: outsideDomains,
+    emptyGroups,
+  } = seats;
   return (
     <>
       <Text fw={600}>{t('directories.seats', { count: size })}</Text>
-      <SampleList title={t('directories.given')} {...given} />
+      <SampleList title={t('directories.given')} {...assigned} />
       <SampleList title={t('directories.retired')} {...retired} />
       <SampleList
         title={t('directories.renamed')}
@@ -87,25 +95,25 @@ function Seats({ seats }: { seats: SeatsPreview }) {
       />
       <SampleList title={t('directories.operators')} {...operators} />
       <SampleList title={t('directories.emptyGroups')} first={emptyGroups} count={emptyGroups.length} />
-      {strangers > 0 && <BodyText>{t('directories.strangers', { count: strangers })}</BodyText>}
+      {outsideDomains > 0 && <BodyText>{t('directories.strangers', { count: outsideDomains })}</BodyText>}
     </>
   );
 }
 
 function Certificates({ certificates }: { certificates: ClientCertificatesPreview }) {
   const { t } = useTranslation();
-  const { size, taken, gone, passedOver } = certificates;
+  const { size, taken: imported, gone: removed, passedOver: skipped } = certificates;
   return (
     <>
       <Text fw={600}>{t('directories.certificates.size', { count: size })}</Text>
-      <SampleList title={t('directories.certificates.taken')} {...taken} />
-      <SampleList title={t('directories.certificates.gone')} {...gone} />
+      <SampleList title={t('directories.certificates.taken')} {...imported} />
+      <SampleList title={t('directories.certificates.gone')} {...removed} />
       <SampleList
         title={t('directories.certificates.passedOver')}
-        first={passedOver.first.map(
+        first={skipped.first.map(
           ({ address, why }) => `${address}: ${t(`directories.certificates.why.${why}`)}`,
         )}
-        count={passedOver.count}
+        count={skipped.count}
       />
     </>
   );
