@@ -1,5 +1,5 @@
 /**
- * The past moment being viewed, taken from `?at=` in the URL. Changing it reloads the page, so a response for one
+ * The past moment (point in time) being viewed, taken from `?at=` in the URL. Changing it reloads the page, so a response for one
  * moment is never shown for another.
  */
 

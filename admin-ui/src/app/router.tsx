@@ -33,7 +33,7 @@ type MessageFilters = Partial<Record<(typeof FILTERS)[number], string>>;
 const messageFilters = (search: Record<string, unknown>): MessageFilters =>
   Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
-/** Like `texts`, but also accepts numbers, which is how the router parses digits. */
+/** Like `textParams`, but also accepts numbers, which is how the router parses digits. */
 const scalarParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>): Search<Name> =>

@@ -37,7 +37,7 @@ export async function createPasskey(operator: string, credentialIds: readonly st
   return { challenge, told: JSON.stringify({ id, client, publicKey, data }) }; // legacy name
 }
 
-/** Without `known`, the passkey replaces the password, so it must verify the user by PIN or biometrics. */
+/** Without `credentialIds`, the passkey replaces the password, so it must verify the user by PIN or biometrics. */
 export async function signWithPasskey(credentialIds: readonly string[] | null) {
   const challenge = await api.session.challenge.mutate();
   const { id, response } = await startAuthentication({

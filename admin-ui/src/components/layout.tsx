@@ -18,6 +18,7 @@ import { Hint } from './text.tsx';
 
 interface SurfaceProps {
   readonly title?: string;
+  /** Shown to the right of the heading. */
   readonly aside?: ReactNode;
   /** Removes the padding, so that rows extend to the border. */
   readonly flush?: boolean;
@@ -62,6 +63,7 @@ export function Card({
 
 interface PageHeaderProps {
   readonly title: string;
+  /** The description below the title. */
   readonly lead?: ReactNode;
   readonly actions?: ReactNode;
 }

@@ -18,6 +18,7 @@ interface PolicyFormProps<Policy extends object> {
   readonly readOnly: boolean;
   readonly action: string;
   readonly explanation: string;
+  /** The toast to show after saving. */
   readonly saved: string;
   /** The query to refetch after saving. */
   readonly queryKey: QueryKey;

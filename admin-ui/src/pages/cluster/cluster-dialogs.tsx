@@ -1,4 +1,7 @@
-/** The dialogs of the Cluster page. */
+/**
+ * The dialogs of the Cluster page. A witness only votes. A pair is a cluster of one voter and one standby. A generation is the life
+ * of one etcd cluster.
+ */
 
 import { Checkbox, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

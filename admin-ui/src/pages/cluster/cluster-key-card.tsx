@@ -1,4 +1,4 @@
-/** Shows where the cluster key is stored and what is missing before it can move to HSMs, and starts the move. */
+/** Shows where the cluster key (the master key for stored secrets) is kept, and moves it into or out of HSM tokens. */
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** One cluster member: its name, role, availability and log position. */
+/**
+ * One cluster member: its name, role, availability and log position. `engine` is its etcd. Its spool's epoch increases with each
+ * takeover or hand-back.
+ */
 import { Flex, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** The cluster's condition, its operations in progress and its members. */
+/**
+ * The cluster's condition, its operations in progress and its members. A departure is a gateway being drained or removed. The
+ * generation increases with each recovery from a lost quorum.
+ */
 
 import { DataList, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

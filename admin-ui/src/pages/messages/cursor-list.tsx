@@ -1,4 +1,7 @@
-/** A cursor-paginated list for the queue and the quarantine of all gateways, with server-side sorting and export. */
+/**
+ * A cursor-paginated list for the queue and the quarantine of all gateways, with server-side sorting and export. `silent` lists
+ * unreachable gateways, and `partial` those that returned only some rows.
+ */
 import { Group } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';

@@ -20,6 +20,7 @@ export interface MessageFilters {
   readonly to?: string;
   readonly rule?: string;
   readonly server?: string;
+  /** The protection with which the message left the gateway. */
   readonly left?: string;
   /** In the format of a `datetime-local` input. */
   readonly since?: string;

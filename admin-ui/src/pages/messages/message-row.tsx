@@ -1,4 +1,4 @@
-/** The parts that message lists share: rows, columns and notices. */
+/** The parts that message lists share: rows, columns and notices. `signedAround` means that the signature is outside the encryption. */
 import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';

@@ -1,4 +1,7 @@
-/** The four actions on one or more quarantined messages. Each asks for a reason. */
+/**
+ * The four actions on one or more quarantined messages. Each asks for a reason. `pastRule` releases a message and skips the rule
+ * that quarantined it; `sendBack` bounces it.
+ */
 import { Button, Group, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** The decision for one recipient, its reasons, and the delivery of each copy. */
+/**
+ * The decision for one recipient, its reasons, and the delivery of each copy. A copy is one outgoing message that the rules produced
+ * for this recipient.
+ */
 
 import { Group, List, Text } from '@mantine/core';
 import { useState } from 'react';

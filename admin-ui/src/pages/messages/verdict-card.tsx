@@ -1,4 +1,7 @@
-/** How an incoming message was protected, and the results of decrypting and verifying it. */
+/**
+ * How an incoming message was protected, and the results of decrypting and verifying it. `writtenIn` is set if it was written in the
+ * portal or webmail.
+ */
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';

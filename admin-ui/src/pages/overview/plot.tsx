@@ -127,6 +127,7 @@ function Drawing({
 
 interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
   readonly id: string;
+  /** The total of the tallest column. */
   readonly most: number;
   readonly chosen: number | null;
   onPoint(step: number): void;

@@ -1,4 +1,4 @@
-/** Sender–recipient pairs, with the state of each one's password and the available actions. */
+/** Lists pairs (one sender and one recipient, who share a PDF password), with each password's state and actions. */
 
 import { Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';

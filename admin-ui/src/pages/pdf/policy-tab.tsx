@@ -1,4 +1,7 @@
-/** The PDF mail policy: how passwords are generated and delivered, and what is left unencrypted. */
+/**
+ * The PDF mail policy: how passwords are generated and delivered, and what is left unencrypted. The messenger is an external
+ * service, such as an SMS gateway, that delivers passwords to recipients.
+ */
 import { Code, NativeSelect, NumberInput, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** A dry run: shows what the rules would do with a message and why, without sending it. */
+/**
+ * A dry run: shows what the rules would do with a message and why, without sending it. `book` selects the published rule set or the
+ * draft.
+ */
 
 import {
   Button,

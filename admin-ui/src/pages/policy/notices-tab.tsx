@@ -18,6 +18,7 @@ import { useAction } from '../../components/use-action.ts';
 
 interface NoticeFormProps {
   readonly domain: string;
+  /** Null if the domain has no template of its own. */
   readonly own: NoticeTemplate | null;
   readonly words: NoticePlaceholders;
   readonly kind: NoticeKind;

@@ -1,4 +1,4 @@
-/** The policy: the published rule set, the draft, their diff and a dry run. */
+/** The policy: the published rule set, the draft, their diff and a dry run. The API calls a rule set `book`. */
 
 import { Button, Group, Stack, Tabs } from '@mantine/core';
 import { IconListDetails, IconPencil } from '@tabler/icons-react';

@@ -1,4 +1,4 @@
-/** Publishing, scheduling and discarding a draft, and reverting to the previous rule set. */
+/** Publishing, scheduling and discarding a draft, and reverting to the previous rule set. The API calls a rule set `book`. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

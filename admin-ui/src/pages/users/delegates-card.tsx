@@ -1,4 +1,4 @@
-/** Current and upcoming delegates, who read the mail of absent colleagues. */
+/** Current and upcoming delegates, who read the mail of absent colleagues. The API calls them `deputies`. */
 
 import { Checkbox, Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

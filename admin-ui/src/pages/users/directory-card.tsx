@@ -1,4 +1,7 @@
-/** The imported user and group lists that rules can refer to, and the number of seats. */
+/**
+ * The imported user and group lists that rules can refer to, and the number of seats. A seat is a user who signs or decrypts with
+ * the gateway.
+ */
 
 import { Group, NumberInput } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';

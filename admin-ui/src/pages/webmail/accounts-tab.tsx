@@ -1,4 +1,7 @@
-/** The webmail accounts of external users, with the state and actions of each. */
+/**
+ * The webmail accounts of external users, with the state and actions of each. An account is `told` while it has a generated
+ * password, and `chosen` once its user has set one.
+ */
 
 import { Group, Menu, SimpleGrid, Stack } from '@mantine/core';
 import {

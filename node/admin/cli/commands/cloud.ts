@@ -1,4 +1,7 @@
-/** `sealgate cloud`: connects Exchange Online and Google Workspace. */
+/**
+ * `sealgate cloud`: connects Exchange Online and Google Workspace. The return route carries processed mail back to the provider. The
+ * API calls the shared secrets `words`.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';

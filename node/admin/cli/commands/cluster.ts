@@ -1,4 +1,7 @@
-/** `sealgate cluster`: status, creation, joining and disaster recovery. */
+/**
+ * `sealgate cluster`: status, creation, joining and disaster recovery. A generation is the life of one etcd cluster; each recovery
+ * starts a new one.
+ */
 
 import { existsSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';

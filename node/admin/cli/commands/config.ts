@@ -1,4 +1,4 @@
-/** `sealgate config`: shows, checks and changes the settings in `sealgate.yaml`. */
+/** `sealgate config`: shows, checks and changes the settings in `sealgate.yaml`. A setting's `keeper` is the role that may change it. */
 
 import { existsSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** `sealgate directories`: LDAP directories that the gateway synchronises with. */
+/**
+ * `sealgate directories`: LDAP directories that the gateway synchronises with. A seat is a user who signs or decrypts with the
+ * gateway. Syncing halts when a change needs confirmation.
+ */
 
 import {
   type DirectorySettings,

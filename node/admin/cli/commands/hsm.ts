@@ -1,4 +1,7 @@
-/** `sealgate hsm`: this machine's hardware security module. Most commands talk to the HSM process directly, not to the admin API. */
+/**
+ * `sealgate hsm`: this machine's hardware security module. Most commands talk to the HSM process directly, not to the admin API. A
+ * sealing key is the key in a token that encrypts stored secrets.
+ */
 
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

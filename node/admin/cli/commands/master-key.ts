@@ -1,4 +1,4 @@
-/** `sealgate hsm move-in` and `move-out`: where the cluster key is stored. */
+/** `sealgate hsm move-in` and `move-out`: stores the cluster key (the master key for stored secrets) in HSM tokens or in files. */
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { command, dryRunOptions, need } from '../core/command.ts';
 import type { Lines } from '../core/output.ts';

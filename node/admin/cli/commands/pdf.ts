@@ -1,4 +1,4 @@
-/** `sealgate pdf`: passwords, policy and templates of PDF messages. */
+/** `sealgate pdf`: passwords, policy and templates of PDF messages. A pair is one sender and one recipient, who share a PDF password. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';

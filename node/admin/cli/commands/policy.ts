@@ -1,4 +1,4 @@
-/** `sealgate policy`: the published rules, the draft, and publishing. */
+/** `sealgate policy`: the published rules, the draft, and publishing. The API calls a rule set `book`. */
 
 import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
 import { formatResult } from '#domain/policy/reasons.ts';

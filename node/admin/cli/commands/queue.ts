@@ -1,4 +1,7 @@
-/** `sealgate queue` and `quarantine`: messages that have not been delivered. */
+/**
+ * `sealgate queue` and `quarantine`: messages that have not been delivered. In the API, `held` means quarantined, `stopped` means on
+ * hold, and `silent` lists unreachable gateways.
+ */
 
 import { HELD_KINDS } from '#domain/mail/held-kind.ts';
 import { formatFailure } from '#domain/policy/reasons.ts';

@@ -1,4 +1,7 @@
-/** `sealgate trace`: message tracking. */
+/**
+ * `sealgate trace`: message tracking. In the API, `signedAround` means signed outside the encryption, `looks` lists earlier replays,
+ * and `silent` lists unreachable gateways.
+ */
 
 import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';

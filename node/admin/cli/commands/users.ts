@@ -1,4 +1,4 @@
-/** `sealgate users`: internal users, their seats, and erasure. */
+/** `sealgate users`: internal users, their seats, and erasure. A seat is a user who signs or decrypts with the gateway. */
 import { CONSEQUENCES, erasedLine, remainsLine } from '#domain/users/erasure/statement.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import {

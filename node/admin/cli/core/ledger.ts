@@ -1,4 +1,4 @@
-/** Direct access to the event log, for commands that must not depend on the admin API. */
+/** Direct access to the event log, for commands that must not depend on the admin API. The ledger is the process that stores the log. */
 import { MomentError } from '#node/admin/audit/moment.ts';
 import { CommandFailed, noGateway } from '#node/admin/client/admin-client.ts';
 import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';

@@ -1,4 +1,7 @@
-/** Domain keys, for partners that run a gateway, and the company key, with their expiry and public key downloads. */
+/**
+ * Domain keys, for partners that run a gateway, and the company key, with their expiry and public key downloads. The company key is
+ * the OpenPGP key that certifies the users' keys.
+ */
 import { Group, Stack } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';

@@ -1,4 +1,7 @@
-/** The addresses that a certificate or key is assigned to besides its own, and how subaddress tags are treated. */
+/**
+ * The addresses that a certificate or key is assigned to besides its own, and how subaddress tags are treated. In the API, the scope
+ * is `reach` and the tag separator is `mark`.
+ */
 import { Group, List, Select, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. */
+/**
+ * A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. The
+ * API calls the shared secrets `words`.
+ */
 
 import { Button, Group, Stack } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';

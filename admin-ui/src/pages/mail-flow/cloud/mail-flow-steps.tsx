@@ -1,4 +1,7 @@
-/** The setup steps that test mail flow, with a real message and with a bounce, and then switch it over to the gateway. */
+/**
+ * The setup steps that test mail flow, with a real message and with a bounce, and then switch it over to the gateway. The return
+ * route carries processed mail back to the provider.
+ */
 
 import { Button, Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

@@ -1,4 +1,7 @@
-/** The delivery queues of all gateways, by domain and by message. */
+/**
+ * The delivery queues of all gateways, by domain and by message. In the API, `stop` puts a message on hold, `giveBack` bounces it,
+ * and `silent` lists unreachable gateways.
+ */
 
 import { Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';

@@ -1,4 +1,4 @@
-/** Edits a draft rule set as cards or as source, and saves it as a whole. */
+/** Edits a draft rule set as cards or as source, and saves it as a whole. In the API, `book` is the rule set and `doubts` are warnings. */
 import { Anchor, Button, Group, List, SegmentedControl, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useRef, useState } from 'react';

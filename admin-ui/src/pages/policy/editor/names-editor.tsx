@@ -13,6 +13,7 @@ import { withOptional } from './shared-fields.tsx';
 type NamedLists = Readonly<Record<string, readonly string[]>>;
 
 interface NamesEditorProps {
+  /** The prefix of the translation keys. */
   readonly texts: 'lists' | 'namedDays';
   readonly named: NamedLists;
   readonly problems: readonly string[];

@@ -1,4 +1,4 @@
-/** A read-only rule: its number, name, condition and actions. */
+/** A read-only rule: its number, name, condition and actions. Each pass is a list of actions that produces one copy of the message. */
 import { Group, List, Text } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -10,6 +10,7 @@ import { describeCondition, describePass } from './describe-rule.ts';
 interface RuleCardProps {
   readonly rule: Rule;
   readonly number: number;
+  /** Shown to the right of the rule's name. */
   readonly aside?: ReactNode;
   readonly problems?: readonly string[];
 }

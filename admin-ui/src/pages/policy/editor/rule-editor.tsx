@@ -1,4 +1,4 @@
-/** Edits one rule: its name, condition and passes. */
+/** Edits one rule: its name, condition and passes. A pass is a list of actions that produces one copy of the message. */
 
 import { Group, Stack } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';

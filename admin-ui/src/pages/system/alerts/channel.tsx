@@ -70,6 +70,7 @@ export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
 interface ChannelDialogProps {
   /** Null for a new channel. */
   readonly channel: Channel | null;
+  /** The existing channels, whose names cannot be reused. */
   readonly taken: readonly Channel[];
   onClose(): void;
 }

@@ -1,4 +1,7 @@
-/** This machine's network configuration, and any change awaiting confirmation. */
+/**
+ * This machine's network configuration, and any change awaiting confirmation. Such a change, a trial, is rolled back unless it is
+ * confirmed in time.
+ */
 
 import { Button, Checkbox, Group, NativeSelect, Text, Textarea, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';

@@ -1,4 +1,7 @@
-/** This machine's settings from `sealgate.yaml`, with a dialog for those that the operator may change. */
+/**
+ * This machine's settings from `sealgate.yaml`, with a dialog for those that the operator may change. A setting's `keeper` is the
+ * role that may change it.
+ */
 import { Group, Stack, Textarea } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** Previews and applies the wizard's answers, optionally leaving demo mode. */
+/** Previews and applies the wizard's answers, optionally leaving demo mode. The API calls demo mode `tryOut`. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';

@@ -1,4 +1,7 @@
-/** The setup wizard's questions: initial field values, visible fields, and the resulting answer. */
+/**
+ * The setup wizard's questions: initial field values, visible fields, and the resulting answer. In the API, `tryOut` is demo mode
+ * and `book` is a rule set template.
+ */
 
 import { splitList } from '../../../components/use-form.ts';
 import type { Answers, QuestionName, SetupState } from './use-setup.ts';

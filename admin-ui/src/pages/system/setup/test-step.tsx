@@ -1,4 +1,4 @@
-/** Sends a test message through the organisation's mail server and shows its trace. */
+/** Sends a test message through the organisation's mail server and shows its trace. The API calls demo mode `tryOut`. */
 
 import { Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';

@@ -1,4 +1,7 @@
-/** One directory: its status, the reasons for any halt, and its actions. */
+/**
+ * One directory: its status, the reasons for any halt, and its actions. Syncing halts when a change needs confirmation. `silent`
+ * means that the directory is unreachable.
+ */
 import { Button, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';

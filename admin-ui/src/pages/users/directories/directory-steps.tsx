@@ -1,4 +1,4 @@
-/** The steps of the dialog that connects a directory. */
+/** The steps of the dialog that connects a directory. A seat is a user who signs or decrypts with the gateway. */
 import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,7 @@
-/** Previews what a directory sync would change, and applies it. */
+/**
+ * Previews what a directory sync would change, and applies it. A seat is a user who signs or decrypts with the gateway. A halt is a
+ * change large enough to need confirmation.
+ */
 import { Checkbox, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
