@@ -36,20 +36,20 @@ export function diff(before: unknown, after: unknown, path: readonly string[] = 
     if (oldNames && newNames) {
       const byName = (names: string[], list: unknown[]) =>
         Object.fromEntries(names.map((name, i) => [name, list[i]]));
-      const staying = oldNames.filter((name) => newNames.includes(name));
-      const isAppended = staying.every((name, i) => newNames[i] === name);
+      const commonNames = oldNames.filter((name) => newNames.includes(name));
+      const isAppended = commonNames.every((name, i) => newNames[i] === name);
       const order = isAppended ? [] : [`~ ${at}in the order ${newNames.join(', ')}`];
       return [...diffFields(byName(oldNames, before), byName(newNames, after)), ...order];
     }
     if (before.some(isMapping) || after.some(isMapping)) return diffFields({ ...before }, { ...after });
     // One line per entry, so that truncating a long list of addresses cannot hide an added one.
-    const only = (sign: string, one: unknown[], other: unknown[]): string[] => {
+    const onlyIn = (sign: string, one: unknown[], other: unknown[]): string[] => {
       const known = new Set(other.map((entry) => JSON.stringify(entry)));
       return one
         .filter((entry) => !known.has(JSON.stringify(entry)))
         .map((entry) => `${sign} ${at}${formatValue(entry)}`);
     };
-    const lines = [...only('+', after, before), ...only('-', before, after)];
+    const lines = [...onlyIn('+', after, before), ...onlyIn('-', before, after)];
     if (lines.length > 0) return lines;
   }
   if (JSON.stringify(before) === JSON.stringify(after)) return [];
@@ -64,6 +64,6 @@ export function diff(before: unknown, after: unknown, path: readonly string[] = 
 /** Deep merge. A list is replaced as a whole. */
 export function merge(current: unknown, input: unknown): unknown {
   if (!isMapping(current) || !isMapping(input)) return input;
-  const named = Object.entries(input).map(([key, value]) => [key, merge(current[key], value)]);
-  return { ...current, ...Object.fromEntries(named) };
+  const mergedEntries = Object.entries(input).map(([key, value]) => [key, merge(current[key], value)]);
+  return { ...current, ...Object.fromEntries(mergedEntries) };
 }

@@ -16,7 +16,7 @@ import {
   validate,
 } from './section.ts';
 
-const sorted = (words: readonly string[]): string[] => [...new Set(words)].sort();
+const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
 
 export async function currentRoles(api: Api): Promise<Map<string, string[]>> {
   const { roles } = await api.roles.list.query();
@@ -78,7 +78,7 @@ async function currentOperators(api: Api): Promise<Map<string, Operator>> {
 
 const isAdministrator = ({ roles, organisation, enabled }: Operator): boolean =>
   enabled && organisation === null && roles.includes('administrator');
-const ownRolesOf = ({ roles }: Operator): string[] => roles.filter((role) => !isRole(role));
+const customRolesOf = ({ roles }: Operator): string[] => roles.filter((role) => !isRole(role));
 
 /** Restrictions come first, so that the operator never has more rights in between than before or after. */
 async function setOperator(
@@ -89,7 +89,7 @@ async function setOperator(
   reason: string,
 ): Promise<string | null> {
   const { name, organisation, enabled } = after;
-  const roles = { roles: after.roles.filter(isRole), ownRoles: ownRolesOf(after) };
+  const roles = { roles: after.roles.filter(isRole), ownRoles: customRolesOf(after) };
   const setEnabled = () => api.operators.setEnabled.mutate({ id, enabled, reason });
   const setScope = () => api.operators.setScope.mutate({ id, organisation, reason });
   if (!current) {
@@ -136,7 +136,7 @@ export const operatorsSection: Section = {
         context.warn(path, 'stays disabled; write `enabled: true` to change that');
       checkOperator(context, path, after);
       result.set(id, after);
-      planned.operators.set(id, { organisation: after.organisation, ownRoles: ownRolesOf(after) });
+      planned.operators.set(id, { organisation: after.organisation, ownRoles: customRolesOf(after) });
       const lines = diff(current ?? {}, after);
       if (lines.length === 0) continue;
       const run = (reason: string) => setOperator(api, id, current, after, reason);

@@ -39,7 +39,7 @@ const SECTIONS: readonly Section[] = [
 ];
 
 const LINE_CHARS = 110;
-const HEAD = `# For: sealgate apply FILE
+const FILE_HEADER = `# For: sealgate apply FILE
 # Passwords of servers and certificates of time-stamp authorities are not included. Another gateway needs them as passwordFile and trustedFile.
 `;
 
@@ -135,5 +135,8 @@ async function currentNames(api: Api): Promise<PlanContext['planned']> {
 export async function exportState(api: Api): Promise<{ value: Mapping; text: string }> {
   const value: Record<string, unknown> = {};
   for (const { name, current } of SECTIONS) value[name] = await current(api);
-  return { value, text: HEAD + stringify(value, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false }) };
+  return {
+    value,
+    text: FILE_HEADER + stringify(value, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false }),
+  };
 }

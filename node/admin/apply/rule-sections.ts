@@ -22,7 +22,7 @@ import {
   validate,
 } from './section.ts';
 
-const within = (path: Path, dotted: string): Path => [...path, ...dotted.split('.').filter(Boolean)];
+const subPath = (path: Path, dotted: string): Path => [...path, ...dotted.split('.').filter(Boolean)];
 const policyState = (api: Api, organisation?: string) => api.policy.state.query({ organisation });
 const listOrganisations = (api: Api) => api.organisations.list.query();
 
@@ -35,7 +35,7 @@ async function planRules(
   const { api } = context;
   const read = parseRuleSet(input);
   if ('problems' in read) {
-    for (const problem of read.problems) context.problem(within(path, problem.path), problem.message);
+    for (const problem of read.problems) context.problem(subPath(path, problem.path), problem.message);
     return [];
   }
   const { book } = read;
@@ -52,7 +52,7 @@ async function planRules(
     context.problem(path, `${draft.by} has saved another draft: publish it, or run sealgate policy discard`);
   // Only the gateway can check user groups and attributes.
   const { doubts } = await api.policy.checkSource.mutate({ source: JSON.stringify(book) });
-  for (const warning of doubts) context.warn(within(path, warning.path), warning.message);
+  for (const warning of doubts) context.warn(subPath(path, warning.path), warning.message);
   for (const gap of coverageGaps(book)) context.warn(path, describeGap(gap));
   const run = async (reason: string): Promise<void> => {
     const { version } = state ?? (await policyState(api, organisation));
@@ -111,7 +111,7 @@ export const connectionRulesSection: Section = {
     const path = ['connectionRules'];
     const read = readConnectionRules(input);
     if ('problems' in read) {
-      for (const problem of read.problems) context.problem(within(path, problem.path), problem.message);
+      for (const problem of read.problems) context.problem(subPath(path, problem.path), problem.message);
       return [];
     }
     const { rules, version } = await connectionState(api);
@@ -147,8 +147,8 @@ export const connectionLimitsSection: Section = {
     const current = await currentLimits(api);
     const all = validate(context, path, inputSchema('door.setLimits', 'limits'), merge(current, input));
     if (!all) return [];
-    const named = new Set(Object.keys(input as Mapping));
-    const dropped = namesToPrune(context, 'connectionLimits', Object.keys(current), named);
+    const namesInFile = new Set(Object.keys(input as Mapping));
+    const dropped = namesToPrune(context, 'connectionLimits', Object.keys(current), namesInFile);
     const limits = { ...all, ...Object.fromEntries(dropped.map((name) => [name, null])) };
     const after = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null));
     const lines = diff(current, after);

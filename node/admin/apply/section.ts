@@ -108,9 +108,9 @@ export function namesToPrune(
   context: PlanContext,
   section: string,
   current: Iterable<string>,
-  named: { has(name: string): boolean },
+  namesInFile: { has(name: string): boolean },
 ): string[] {
-  const names = [...current].filter((name) => !named.has(name));
+  const names = [...current].filter((name) => !namesInFile.has(name));
   if (context.prune || names.length === 0) return names;
   context.warn([section], `not in the file, and kept without --prune: ${names.join(', ')}`);
   return [];

@@ -32,10 +32,14 @@ export async function erasureProof(
   ]);
   const key = event && signers[event.node];
   if (!key) throw new Error(`event ${position} or its signer is not known`);
-  return proofOf(clusterId, key, event).text;
+  return renderStatement(clusterId, key, event).text;
 }
 
-function proofOf(clusterId: string, key: Uint8Array, event: StoredEvent): { address: string; text: string } {
+function renderStatement(
+  clusterId: string,
+  key: Uint8Array,
+  event: StoredEvent,
+): { address: string; text: string } {
   const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
   if (erased.type !== 'AddressErased') throw new Error('is not about a completed erasure');
   const lines = [
@@ -68,7 +72,7 @@ export async function readErasureProof(text: string): Promise<ProvenErasure | { 
     const isIntact = hashOf(encodeCanonical(event)).equals(event.hash);
     if (!isIntact || !(await verifySignature(event, () => ed25519PublicKey(key))))
       return { problem: 'its signature is invalid' };
-    const expected = proofOf(clusterId, key, event);
+    const expected = renderStatement(clusterId, key, event);
     if (expected.text !== text) return { problem: 'its text is not the one that was signed' };
     return { address: expected.address, clusterId, event };
   } catch {

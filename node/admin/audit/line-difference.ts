@@ -25,11 +25,11 @@ export function lineDifference(before: string, after: string): ChangedLine[] {
   const removed = a.slice(head, a.length - tail);
   const added = b.slice(head, b.length - tail);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
-  if (!changes) return [...mark('removed', removed), ...mark('added', added)];
+  if (!changes) return [...changedLines('removed', removed), ...changedLines('added', added)];
   return changes
     .filter((change) => change.added || change.removed)
-    .flatMap((change) => mark(change.added ? 'added' : 'removed', change.value));
+    .flatMap((change) => changedLines(change.added ? 'added' : 'removed', change.value));
 }
 
-const mark = (kind: ChangedLine['kind'], lines: string[]): ChangedLine[] =>
+const changedLines = (kind: ChangedLine['kind'], lines: string[]): ChangedLine[] =>
   lines.map((text) => ({ kind, text }));

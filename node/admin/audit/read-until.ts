@@ -22,8 +22,8 @@ export async function* readUntil(
     const events = await ledger.read(next, BATCH_SIZE);
     if (events.length === 0) return;
     for (const event of events) {
-      const beyond = 'position' in limit ? event.position > limit.position : event.atMs > limit.atMs;
-      if (beyond) return;
+      const isPastLimit = 'position' in limit ? event.position > limit.position : event.atMs > limit.atMs;
+      if (isPastLimit) return;
       yield event;
     }
     next += BigInt(events.length);

@@ -23,18 +23,20 @@ export interface ChangeRow {
   readonly reason: string;
 }
 
-const head = (id: string): string => id.slice(0, id.indexOf('/'));
-const tail = (id: string): string => id.slice(id.indexOf('/') + 1);
+const beforeSlash = (id: string): string => id.slice(0, id.indexOf('/'));
+const afterSlash = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 /** For each large section, its stream kind and a function that maps a row's id to the stream's name. */
-const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>> = {
+const LARGE_SECTIONS: Partial<
+  Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>
+> = {
   mailDomains: ['mail-domain'],
   people: ['person'],
-  directory: ['people-list', head],
-  clientCertificates: ['client-certificates', head],
+  directory: ['people-list', beforeSlash],
+  clientCertificates: ['client-certificates', beforeSlash],
   deputies: ['deputy'],
-  certificates: ['certificate', tail],
-  partnerKeys: ['openpgp', tail],
+  certificates: ['certificate', afterSlash],
+  partnerKeys: ['openpgp', afterSlash],
   partners: ['partner'],
   reach: ['reach'],
   keys: ['key'],
@@ -63,37 +65,37 @@ const HIGH_VOLUME_KINDS = [
   'pdf-session',
   'key-export',
 ];
-const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...HIGH_VOLUME_KINDS]);
-const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);
+const LARGE_KINDS = new Set([...Object.values(LARGE_SECTIONS).map(([kind]) => kind), ...HIGH_VOLUME_KINDS]);
+const SMALL_SECTIONS = STATE_SECTIONS.filter((section) => !LARGE_SECTIONS[section]);
 
 /** Create it at the earlier moment, then pass each later event to `note`. */
 export class RowCauses {
   /** Every event, by stream, in the order in which the streams were first touched. */
   readonly streams = new Map<string, ChangeRow[]>();
-  readonly #exact = new Map<string, ChangeRow[]>();
+  readonly #eventsByRow = new Map<string, ChangeRow[]>();
   readonly #fold: LogFold;
   readonly #rows;
 
   constructor(fold: LogFold) {
     this.#fold = fold;
-    this.#rows = new Map(SMALL.map((section) => [section, sectionRows(section, fold)]));
+    this.#rows = new Map(SMALL_SECTIONS.map((section) => [section, sectionRows(section, fold)]));
   }
 
   note(stream: string, event: ChangeRow): void {
     add(this.streams, stream, event);
-    if (LARGE_KINDS.has(head(stream))) return;
+    if (LARGE_KINDS.has(beforeSlash(stream))) return;
     for (const [section, before] of this.#rows) {
       const after = sectionRows(section, this.#fold);
       for (const { id } of sectionDifference(section, before, after))
-        add(this.#exact, `${section} ${id}`, event);
+        add(this.#eventsByRow, `${section} ${id}`, event);
       this.#rows.set(section, after);
     }
   }
 
   /** The events that caused a difference, oldest first. */
   of({ section, id }: RowDifference): readonly ChangeRow[] {
-    const large = LARGE[section];
-    if (!large) return this.#exact.get(`${section} ${id}`) ?? [];
+    const large = LARGE_SECTIONS[section];
+    if (!large) return this.#eventsByRow.get(`${section} ${id}`) ?? [];
     const [kind, nameOf = String] = large;
     const stream = `${kind}/${nameOf(id)}`;
     return this.streams.get(stream) ?? this.streams.get(addressKey(stream)) ?? [];

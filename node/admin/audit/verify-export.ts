@@ -84,8 +84,8 @@ class ExportCheck {
   async line(line: Buffer): Promise<void> {
     this.#line += 1;
     try {
-      if (this.#line === 1) this.#takeHeader(parseHeader(line));
-      else await this.#take(line);
+      if (this.#line === 1) this.#verifyHeader(parseHeader(line));
+      else await this.#verifyLine(line);
     } catch (error) {
       if (error instanceof VerificationError) this.#fail(error.message, error.position);
       else this.#fail(`the line ${(error as Error).message}`);
@@ -115,7 +115,7 @@ class ExportCheck {
     this.wrong = { position: String(position), line: this.#line, problem };
   }
 
-  #takeHeader(header: ExportHeader): void {
+  #verifyHeader(header: ExportHeader): void {
     const known = new Map<string, KeyObject>();
     for (const [node, raw] of Object.entries(header.keys)) {
       const expected = this.#options.publicKeys?.[node];
@@ -130,14 +130,14 @@ class ExportCheck {
     this.#header = header;
   }
 
-  async #take(bytes: Buffer): Promise<void> {
+  async #verifyLine(bytes: Buffer): Promise<void> {
     if (this.#end) throw new VerificationError('there is data after the signed end', this.#position);
     const line = parseLine(bytes);
-    if (line.kind === 'event') await this.#takeEvent(line.event);
-    else this.#takeHead(line.kind, line.head);
+    if (line.kind === 'event') await this.#verifyEvent(line.event);
+    else this.#verifyHead(line.kind, line.head);
   }
 
-  async #takeEvent(event: StoredEvent): Promise<void> {
+  async #verifyEvent(event: StoredEvent): Promise<void> {
     const expected = this.#position + 1n;
     if (event.position !== expected) {
       throw new VerificationError(`event ${expected} is missing; found event ${event.position} instead`);
@@ -158,7 +158,7 @@ class ExportCheck {
     this.#hash = event.hash;
   }
 
-  #takeHead(kind: 'checkpoint' | 'end', head: SignedHead): void {
+  #verifyHead(kind: 'checkpoint' | 'end', head: SignedHead): void {
     const what = kind === 'end' ? 'the signed end' : 'a checkpoint';
     const at = this.#position;
     // A head beyond the current position refers to events that are not in the file.

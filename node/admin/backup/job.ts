@@ -63,7 +63,7 @@ function requireFreeSpace({ data, receive }: Settings, plainBytes: number): void
 }
 
 /** The unpacked files contain keys that may be erased later, so they are removed even if `web` dies. */
-async function asChild(): Promise<JobChannel> {
+async function childProcessChannel(): Promise<JobChannel> {
   const [request] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
     rmSync(layoutOf(request.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
@@ -75,7 +75,7 @@ async function asChild(): Promise<JobChannel> {
 }
 
 /** systemd removes the unpacked files. */
-async function asUnit(): Promise<JobChannel> {
+async function systemdChannel(): Promise<JobChannel> {
   const [messages, bytes] = (await unitCallers(2)) as [Socket, Socket];
   messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
   const request = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
@@ -85,6 +85,6 @@ async function asUnit(): Promise<JobChannel> {
   return { request: request as JobRequest, input: bytes, output: bytes, notify };
 }
 
-const channel = await (isStartedBySocket() ? asUnit() : asChild());
+const channel = await (isStartedBySocket() ? systemdChannel() : childProcessChannel());
 await run(channel).catch((error: Error) => channel.notify({ kind: 'problem', problem: error.message }));
 process.exit(0);

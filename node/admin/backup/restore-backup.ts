@@ -35,7 +35,7 @@ export interface VerifiedBackup {
 }
 
 /** The content of the layout's `restored` file. */
-export interface RestoreNote {
+export interface RestoreRecord {
   readonly name: string;
   readonly atMs: number;
   readonly withMail: boolean;
@@ -71,7 +71,7 @@ export async function restoreBackup(
     const staged = unpackedLayout(unpacked);
     if (!withMail) dropMail(staged);
     if (verified.isMember) await markRestored(staged);
-    const note: RestoreNote = { name: verified.manifest.name, atMs: Date.now(), withMail };
+    const note: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
     writeDurable(staged.restored, JSON.stringify(note));
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))
       if (entry.isDirectory()) syncFolder(join(entry.parentPath, entry.name));
@@ -91,8 +91,8 @@ function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
   );
   if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUse;
   mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
-  const harmless = [basename(processLocks), basename(unpacked), 'lost+found'];
-  const [found] = readdirSync(root).filter((name) => !harmless.includes(name));
+  const allowedEntries = [basename(processLocks), basename(unpacked), 'lost+found'];
+  const [found] = readdirSync(root).filter((name) => !allowedEntries.includes(name));
   if (found !== undefined) {
     throw new BackupError(
       `The data folder ${root} is not empty (${found}). Move its contents elsewhere, or specify an empty folder with --data.`,

@@ -32,9 +32,11 @@ export function restoreSettings(
   mkdirSync(folder, { recursive: true });
   const { text } = readSettingsText(saved, ENTRY.settings);
   // Expand YAML anchors, so that a single setting can be changed wherever its value came from.
-  const written = parseDocument(yamlSource(text));
+  const originalDocument = parseDocument(yamlSource(text));
   const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
-  const document = hasAnchors ? parseDocument(JSON.stringify(written.toJS(), null, 2)) : written;
+  const document = hasAnchors
+    ? parseDocument(JSON.stringify(originalDocument.toJS(), null, 2))
+    : originalDocument;
   const changed: { entry: string; path: string }[] = [];
   const change = (entry: readonly (string | number)[], path: string): void => {
     document.setIn(entry, path);

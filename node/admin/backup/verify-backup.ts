@@ -70,15 +70,16 @@ async function testKey(layout: Layout, log: LevelEventLog, node: string): Promis
   for await (const { stream, version } of log.read(1n)) {
     if (version !== 1 || !stream.startsWith(keyStream(''))) continue;
     const keyId = stream.slice(keyStream('').length);
-    const opened = await keys.get(keyId).catch((error: Error) => {
+    const storedKey = await keys.get(keyId).catch((error: Error) => {
       if (error instanceof KeysError && error.code === 'no-such-key') return null; // Erased.
       throw error;
     });
-    if (opened?.form === 'resident') found = 'in-hsm';
-    if (opened?.form !== 'pkcs8' || !['rsa', 'ec'].includes(opened.key.asymmetricKeyType ?? '')) continue;
+    if (storedKey?.form === 'resident') found = 'in-hsm';
+    if (storedKey?.form !== 'pkcs8' || !['rsa', 'ec'].includes(storedKey.key.asymmetricKeyType ?? ''))
+      continue;
     const recorded = createPublicKey({ key: await keys.publicKeyOf(keyId), format: 'der', type: 'spki' });
     const message = randomBytes(32);
-    if (verify('sha256', message, recorded, sign('sha256', message, opened.key))) return 'used';
+    if (verify('sha256', message, recorded, sign('sha256', message, storedKey.key))) return 'used';
     throw new Error(`the private key ${keyId} does not match its public key`);
   }
   return found;

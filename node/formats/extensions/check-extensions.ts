@@ -6,18 +6,18 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { settingLocation } from '#node/platform/config/start-problem.ts';
 
-const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));
+const CHECK_PROGRAM = fileURLToPath(new URL('./trial.ts', import.meta.url));
 /** The check normally takes a tenth of a second. */
-const TRIAL_MS = 20_000;
+const CHECK_TIMEOUT_MS = 20_000;
 
 /** Throws SettingsError, which names the line. */
 export function checkExtensions(settings: Settings): void {
   for (const [i, extension] of settings.extensions.entries()) {
     const access = { read: [extension.file], write: [], folders: [], mustExist: [] };
-    const args = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];
+    const args = [...permissionArguments(settings, access), CHECK_PROGRAM, JSON.stringify([extension])];
     const { status, stderr, error } = spawnSync(process.execPath, args, {
       encoding: 'utf8',
-      timeout: TRIAL_MS,
+      timeout: CHECK_TIMEOUT_MS,
       env: { NODE_NO_WARNINGS: '1' },
       stdio: ['ignore', 'ignore', 'pipe'],
     });

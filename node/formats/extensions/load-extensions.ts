@@ -85,31 +85,31 @@ function roundTrip(cipher: AddedCipher, content: Buffer): string | null {
   const encrypting = cipher.encrypt(key, nonce);
   const half = content.length >> 1;
   const pieces = [encrypting.update(content.subarray(0, half)), encrypting.update(content.subarray(half))];
-  const sealed = Buffer.concat([...pieces, encrypting.final()]);
+  const ciphertext = Buffer.concat([...pieces, encrypting.final()]);
   const sizeBytes = authenticated
     ? content.length
     : content.length - (content.length % BLOCK_BYTES) + BLOCK_BYTES;
-  if (sealed.length !== sizeBytes)
-    return `turns ${content.length} bytes into ${sealed.length} instead of ${sizeBytes}`;
-  if (content.length >= BLOCK_BYTES && sealed.includes(content.subarray(0, BLOCK_BYTES)))
+  if (ciphertext.length !== sizeBytes)
+    return `turns ${content.length} bytes into ${ciphertext.length} instead of ${sizeBytes}`;
+  if (content.length >= BLOCK_BYTES && ciphertext.includes(content.subarray(0, BLOCK_BYTES)))
     return 'does not encrypt';
   const tag = authenticated ? (encrypting as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
   if (tag !== null && tag.length !== BLOCK_BYTES)
     return `has a tag of ${tag.length} bytes, not ${BLOCK_BYTES}`;
-  const open = (withTag: Buffer | null): Buffer => {
+  const decrypt = (withTag: Buffer | null): Buffer => {
     const decrypting = cipher.decrypt(key, nonce, null);
     if (withTag !== null) decrypting.setAuthTag(withTag);
-    return Buffer.concat([decrypting.update(sealed), decrypting.final()]);
+    return Buffer.concat([decrypting.update(ciphertext), decrypting.final()]);
   };
-  if (!open(tag).equals(content)) return 'does not decrypt what it encrypted';
-  return tag !== null && opensWithWrongTag(open, tag) ? 'accepts an invalid tag' : null;
+  if (!decrypt(tag).equals(content)) return 'does not decrypt what it encrypted';
+  return tag !== null && acceptsWrongTag(decrypt, tag) ? 'accepts an invalid tag' : null;
 }
 
-function opensWithWrongTag(open: (tag: Buffer) => Buffer, tag: Buffer): boolean {
+function acceptsWrongTag(decrypt: (tag: Buffer) => Buffer, tag: Buffer): boolean {
   const wrong = Buffer.from(tag);
   wrong[0] = wrong[0]! ^ 1;
   try {
-    open(wrong);
+    decrypt(wrong);
     return true;
   } catch {
     return false;
@@ -122,19 +122,19 @@ export type ExtensionSettings = Settings['extensions'];
 export async function loadExtensions(extensions: ExtensionSettings): Promise<void> {
   for (const { file, sha256 } of extensions) {
     try {
-      const extension = readExtension(await moduleIn(file, sha256));
+      const extension = readExtension(await importVerified(file, sha256));
       for (const cipher of extension.contentCiphers ?? []) {
         if (knownCapability(cipher.oid)) throw new ExtensionError(`${cipher.oid} is already built in`);
         addCipher(cipher);
       }
-      for (const profile of extension.profiles ?? []) add(profile);
+      for (const profile of extension.profiles ?? []) registerProfile(profile);
     } catch (error) {
       throw new ExtensionError(`${file}: ${(error as Error).message}`);
     }
   }
 }
 
-async function moduleIn(file: string, sha256: string): Promise<unknown> {
+async function importVerified(file: string, sha256: string): Promise<unknown> {
   const source = readFileSync(file);
   const digest = createHash('sha256').update(source).digest('hex');
   if (digest !== sha256.toLowerCase())
@@ -147,7 +147,7 @@ async function moduleIn(file: string, sha256: string): Promise<unknown> {
   return loaded.default;
 }
 
-function add({ name, algorithms }: AddedProfile): void {
+function registerProfile({ name, algorithms }: AddedProfile): void {
   const capabilities = algorithms.map((nameOrOid) => {
     const known = knownCapability(nameOrOid);
     if (known) return known;

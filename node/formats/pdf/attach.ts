@@ -108,7 +108,7 @@ const asciiName = (text: string): string =>
     .replace(/[^\x20-\x7e]/g, '_');
 
 /** The heading lists no more names than this. The document's attachment list has them all. */
-const NAMES_SHOWN_MAX = 12;
+const LISTED_NAMES_MAX = 12;
 
 /**
  * The files to embed, so that nothing is lost: the attachments, anything that the pages could not show, and the
@@ -121,15 +121,15 @@ export function attachedFiles(
   labels: PdfLabels,
 ): AttachedFile[] {
   const { octets, entity } = request;
-  const known = new Set(content.attachments.map((item) => item.entity));
-  const unseen = [...content.pictures.values()].filter(
-    (item) => !known.has(item) && !body.shownPictures.has(item),
+  const attachedParts = new Set(content.attachments.map((item) => item.entity));
+  const undisplayedImages = [...content.pictures.values()].filter(
+    (item) => !attachedParts.has(item) && !body.shownPictures.has(item),
   );
   const files = [
     ...content.attachments.map((item) =>
       fileOfPart(octets, item.entity, item.name || subjectAsName(item.entity), labels.attachments),
     ),
-    ...unseen.map((item) => fileOfPart(octets, item, fileNameOf(item), labels.picture)),
+    ...undisplayedImages.map((item) => fileOfPart(octets, item, fileNameOf(item), labels.picture)),
     ...textFiles(request, body.cutTexts, labels),
   ];
   if (request.attachOriginal || (content.texts.length === 0 && files.length === 0)) {
@@ -157,8 +157,8 @@ export const textFiles = (
 ): AttachedFile[] => texts.map((item) => fileOfPart(octets, item, '', labels.subject));
 
 export function namesOf(files: readonly AttachedFile[], { language }: PdfRequest): string {
-  const shown = files
-    .slice(0, NAMES_SHOWN_MAX)
+  const listedNames = files
+    .slice(0, LISTED_NAMES_MAX)
     .map((file) => `${isolated(file.name)} (${formatSize(file.sizeBytes, language)})`);
-  return shown.join('\n') + (files.length > NAMES_SHOWN_MAX ? `\n… (${files.length})` : '');
+  return listedNames.join('\n') + (files.length > LISTED_NAMES_MAX ? `\n… (${files.length})` : '');
 }

@@ -77,7 +77,7 @@ const PART_GAP = 10;
 const PALE: Colour = [0.95, 0.96, 0.98];
 
 /** An image that is both shown and attached is stored twice, and many mail servers accept only 25 MB. */
-const SHOWN_FILES_OCTETS_MAX = 10_000_000;
+const DISPLAYED_IMAGES_OCTETS_MAX = 10_000_000;
 
 export interface BodyStyle {
   readonly labels: PdfLabels;
@@ -134,15 +134,15 @@ class BodyWriter {
       return converted.blocks;
     }
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
-    const shown = text.slice(0, PLAIN_CHARS_MAX);
-    if (isCut || shown.length < text.length) this.cutTexts.push(entity);
-    return plainTextBlocks(shown, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
+    const truncated = text.slice(0, PLAIN_CHARS_MAX);
+    if (isCut || truncated.length < text.length) this.cutTexts.push(entity);
+    return plainTextBlocks(truncated, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
   }
 
   #picture(entity: MimeEntity): Block[] {
     if (this.pictures.shown.has(entity)) return []; // Already shown in the text.
     this.#fileOctets += entity.end - entity.bodyStart;
-    if (this.#fileOctets > SHOWN_FILES_OCTETS_MAX) return [];
+    if (this.#fileOctets > DISPLAYED_IMAGES_OCTETS_MAX) return [];
     const image = this.pictures.ofPart(entity);
     if (image === null) return [];
     const size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };

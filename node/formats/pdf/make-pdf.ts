@@ -29,7 +29,7 @@ import {
   headingHeight,
   lastPage,
   mailHeading,
-  type OwnPages,
+  type TemplatePages,
 } from './template-pages.ts';
 import { TypefaceCache } from './text/typeface.ts';
 import { PdfFile } from './write/pdf-file.ts';
@@ -60,10 +60,10 @@ export function placeBlocks(blocks: readonly Block[], target: TextTarget): boole
   for (const portion of portionsOf(blocks)) {
     if (!isFirst && (drawnMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
     isFirst = false;
-    const above = portion.findIndex(({ kind }) => kind !== 'gap');
+    const firstContentIndex = portion.findIndex(({ kind }) => kind !== 'gap');
     const gap = Math.max(
       0,
-      ...portion.slice(0, above).map((item) => (item.kind === 'gap' ? item.height : 0)),
+      ...portion.slice(0, firstContentIndex).map((item) => (item.kind === 'gap' ? item.height : 0)),
     );
     if (!flow.place([gapStrip(gap), ...context.layOut(portion, width, node)], PAGES_MAX)) return false;
     const nowMs = clock();
@@ -113,7 +113,7 @@ function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { hea
 }
 
 /** The height of the message's heading, in points. */
-export function headingRoom(request: PdfRequest, content: MailContent, body: MailBody): number {
+export function messageHeadingHeight(request: PdfRequest, content: MailContent, body: MailBody): number {
   const bodyStyle = bodyStyleOf(request, content);
   const names = namesOf(attachedFiles(request, content, body, bodyStyle.labels), request);
   return headingHeight(bodyStyle, content.heading, names);
@@ -132,11 +132,11 @@ function* piecesOf(
   const file = new PdfFile(security);
   const document = new PdfDocument(file, format);
   const pages = { document, ...bodyStyle };
-  const room = { width: contentWidth(format), height: contentHeight(format) };
-  const body = printed?.body ?? mailBody(octets, content, { labels, language, ...room });
+  const contentSize = { width: contentWidth(format), height: contentHeight(format) };
+  const body = printed?.body ?? mailBody(octets, content, { labels, language, ...contentSize });
   const attached = attachedFiles(request, content, body, labels);
   coverPage(pages, heading, request.isOwnCopy);
-  const isWhole = placeMail(
+  const isComplete = placeMail(
     pages,
     { entity: request.entity, content, body, names: namesOf(attached, request), printed },
     file,
@@ -146,7 +146,7 @@ function* piecesOf(
   drawFooters(pages);
   const specifications = new Map<string, PdfRef>();
   // Truncation by the page limit is known only after layout.
-  const texts = isWhole || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
+  const texts = isComplete || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
   const all = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
   for (const item of all) specifications.set(item.name, yield* writeAttachment(file, item));
   yield* document.finish(
@@ -165,7 +165,7 @@ interface PlacedMail {
 
 /** Returns false if the message was truncated, and adds a note that says so. */
 function placeMail(
-  pages: OwnPages & { readonly document: PdfDocument },
+  pages: TemplatePages & { readonly document: PdfDocument },
   mail: PlacedMail,
   file: PdfFile,
 ): boolean {
@@ -174,18 +174,19 @@ function placeMail(
   const node = mailHeading(pages, content.heading, names);
   const first = document.flow.painters.length - 1;
   const remark = (text: string) => paragraph([textRun(text, { ...BODY, italic: true, colour: GREY })]);
-  let isWhole = body.cutTexts.length === 0;
+  let isComplete = body.cutTexts.length === 0;
   if (printed !== null) {
     const { scale, belowHeading } = printed;
     const target = { document, file, format, node, scale, firstY: belowHeading ? document.flow.y : null };
-    isWhole = importPages(printed.pages, target) && isWhole;
-    if (body.blocks.length > 0 || !isWhole) document.flow.startPage();
+    isComplete = importPages(printed.pages, target) && isComplete;
+    if (body.blocks.length > 0 || !isComplete) document.flow.startPage();
   }
   const isEmpty = body.blocks.length === 0 && printed === null;
   const blocks = isEmpty ? [remark(labels.emptyMessage)] : body.blocks;
   const target = { flow: document.flow, context, width: contentWidth(format), node, entity };
-  isWhole = placeBlocks(blocks, target) && isWhole;
-  if (!isWhole) document.flow.place(context.layOut([remark(labels.cutMessage)], contentWidth(format), node));
+  isComplete = placeBlocks(blocks, target) && isComplete;
+  if (!isComplete)
+    document.flow.place(context.layOut([remark(labels.cutMessage)], contentWidth(format), node));
   const children = document.flow.painters
     .slice(first)
     .flatMap((painter) =>
@@ -193,5 +194,5 @@ function placeMail(
     );
   const bookmark = document.bookmarks.at(-1)!;
   document.bookmarks[document.bookmarks.length - 1] = { ...bookmark, children: children.slice(1) };
-  return isWhole;
+  return isComplete;
 }

@@ -26,7 +26,7 @@ import { invitationRows } from './invitation.ts';
 import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
 import { PICTURES_MAX, PICTURES_OCTETS_MAX, pictureOctets } from './mail-pictures.ts';
-import { headingRoom, makePdf } from './make-pdf.ts';
+import { makePdf, messageHeadingHeight } from './make-pdf.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 
@@ -57,7 +57,7 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
     const content = mailContent(request.entity);
     if (!containsHtml(content)) return makePdf(request);
     const printable = printableBody(request.octets, content, request.language);
-    const heading = headingRoom(request, content, printable.body);
+    const heading = messageHeadingHeight(request, content, printable.body);
     const belowHeading = heading <= contentHeight(PAGE_FORMATS[request.template.page]) * HEADING_SHARE_MAX;
     const outcome = await printOnce(request, printable, belowHeading ? Math.ceil(heading) : 0);
     if (outcome.kind === 'failed') {

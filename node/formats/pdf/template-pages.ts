@@ -28,7 +28,7 @@ const BAR_HEIGHT = 7;
 const BUTTON_HEIGHT = 42;
 const FOOTER_SIZE = 7.5;
 
-export interface OwnPages {
+export interface TemplatePages {
   readonly document: Pick<PdfDocument, 'flow' | 'structure' | 'bookmarks' | 'link'>;
   readonly context: LayoutContext;
   readonly format: PageFormat;
@@ -38,15 +38,15 @@ export interface OwnPages {
 }
 
 /** `isOwnCopy`: the reader wrote the message, so no reply is expected. */
-export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = false): void {
+export function coverPage(pages: TemplatePages, heading: MailHeading, isOwnCopy = false): void {
   const { document, template, labels, values } = pages;
   const { coverTitle, cover } = isOwnCopy
     ? { coverTitle: labels.copyTitle, cover: labels.copyText }
     : template.texts;
   const accent = colourOf(template.accent);
-  const node = startOwnPage(pages, labels.cover, accent);
+  const node = startTemplatePage(pages, labels.cover, accent);
   const blocks: Block[] = [
-    ...headOf(template),
+    ...letterhead(template),
     paragraph([textRun(fillText(coverTitle, values), { ...BODY, sizePt: 23, bold: true, colour: accent })], {
       tag: 'H1',
     }),
@@ -68,7 +68,7 @@ export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = fal
 const HEADING_GAP = 12;
 
 /** Starts a new page with the subject and addresses. `attached` lists the attachments. */
-export function mailHeading(pages: OwnPages, heading: MailHeading, attached: string): StructureNode {
+export function mailHeading(pages: TemplatePages, heading: MailHeading, attached: string): StructureNode {
   const { document, values, format, context } = pages;
   document.flow.startPage();
   const node = document.structure.add('Part');
@@ -85,7 +85,7 @@ export function mailHeading(pages: OwnPages, heading: MailHeading, attached: str
 
 /** In points. */
 export function headingHeight(
-  pages: Omit<OwnPages, 'document'>,
+  pages: Omit<TemplatePages, 'document'>,
   heading: MailHeading,
   attached: string,
 ): number {
@@ -95,7 +95,7 @@ export function headingHeight(
 }
 
 function headingBlocks(
-  { template, labels, values }: Pick<OwnPages, 'template' | 'labels' | 'values'>,
+  { template, labels, values }: Pick<TemplatePages, 'template' | 'labels' | 'values'>,
   heading: MailHeading,
   attached: string,
 ): Block[] {
@@ -116,18 +116,18 @@ function headingBlocks(
   ];
 }
 
-export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
+export function lastPage(pages: TemplatePages, reply: PdfButton | null): void {
   if (reply === null) return;
   const { document, template, labels, values, format } = pages;
   const { lastTitle, last, replyButton, replyHint } = reply.opensLetter
     ? { ...template.texts, ...labels.letterOnline }
     : template.texts;
   const accent = colourOf(template.accent);
-  const node = startOwnPage(pages, fillText(lastTitle, values), accent);
+  const node = startTemplatePage(pages, fillText(lastTitle, values), accent);
   const width = contentWidth(format);
   const title = { ...BODY, sizePt: 20, bold: true, colour: accent };
   const before: Block[] = [
-    ...headOf(template),
+    ...letterhead(template),
     paragraph([textRun(fillText(lastTitle, values), title)], { tag: 'H1' }),
     gap(12),
     ...paragraphsOf(fillText(last, values)),
@@ -145,7 +145,7 @@ export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
 }
 
 /** Draws the footer and page number on every page, once the page count is known. */
-export function drawFooters({ document, context, format, template, labels, values }: OwnPages): void {
+export function drawFooters({ document, context, format, template, labels, values }: TemplatePages): void {
   const { painters } = document.flow;
   const { margin } = format;
   const style = { ...BODY, sizePt: FOOTER_SIZE, colour: GREY };
@@ -163,7 +163,11 @@ export function drawFooters({ document, context, format, template, labels, value
   });
 }
 
-function startOwnPage({ document, format }: OwnPages, title: string, accent: Colour): StructureNode {
+function startTemplatePage(
+  { document, format }: TemplatePages,
+  title: string,
+  accent: Colour,
+): StructureNode {
   const painter = document.flow.startPage();
   painter.artifact(() => painter.rectangle(0, 0, format.width, BAR_HEIGHT, accent));
   document.bookmarks.push({ title, page: document.flow.painters.length - 1, y: 0, children: [] });
@@ -171,7 +175,7 @@ function startOwnPage({ document, format }: OwnPages, title: string, accent: Col
 }
 
 /** The logo, or the company's name in its place. */
-function headOf({ logo, company, accent }: PdfTemplate): Block[] {
+function letterhead({ logo, company, accent }: PdfTemplate): Block[] {
   const image = logo === null ? null : readImage(Buffer.from(logo));
   if (image === null) {
     const style = { ...BODY, sizePt: 13, bold: true, colour: colourOf(accent) };
@@ -220,7 +224,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
   };
 }
 
-function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address: string): Strip {
+function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, address: string): Strip {
   const { document, context, template, format } = pages;
   const style = { ...BODY, sizePt: 14, bold: true, colour: WHITE };
   const line = firstLine(context, text, style, contentWidth(format) - 40);

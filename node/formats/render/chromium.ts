@@ -82,11 +82,11 @@ export async function printOnce(
   if (confinement.user !== null) chownSync(profile, confinement.user, confinement.user);
   const child = launch(settings.program, profile, confinement, sandbox);
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  const tools = new DevTools(child.stdio[3] as Writable, child.stdio[4] as Readable);
-  child.on('error', (error) => tools.end(error));
-  const budget = watchBudget(child, settings, tools);
+  const devTools = new DevTools(child.stdio[3] as Writable, child.stdio[4] as Readable);
+  child.on('error', (error) => devTools.end(error));
+  const budget = watchBudget(child, settings, devTools);
   try {
-    const { pdf, scale } = await printPage(tools, request);
+    const { pdf, scale } = await printPage(devTools, request);
     const pages = readPages(pdf, PAGES_MAX);
     if (pages === null) return { kind: 'failed', why: 'the browser produced an unreadable PDF' };
     return { kind: 'printed', pages, scale };
@@ -106,8 +106,8 @@ export async function printOnce(
 }
 
 function launch(program: string, profile: string, { prefix }: Confinement, sandbox: boolean): ChildProcess {
-  const own = [program, ...ARGUMENTS, `--user-data-dir=${profile}`, ...(sandbox ? [] : ['--no-sandbox'])];
-  const [first = '', ...args] = [...prefix, ...own, 'about:blank'];
+  const command = [program, ...ARGUMENTS, `--user-data-dir=${profile}`, ...(sandbox ? [] : ['--no-sandbox'])];
+  const [first = '', ...args] = [...prefix, ...command, 'about:blank'];
   return spawn(first, args, {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
     detached: true, // Its own process group, so that it can be killed as a whole.
@@ -125,13 +125,13 @@ interface Budget {
 function watchBudget(
   child: ChildProcess,
   { timeoutMs, memoryMb }: ChromiumSettings,
-  tools: DevTools,
+  devTools: DevTools,
 ): Budget {
   let exceeded: string | null = null;
   const end = (reason: string): void => {
     exceeded ??= reason;
     if (child.pid !== undefined) killGroup(child.pid);
-    tools.end(new Error(reason));
+    devTools.end(new Error(reason));
   };
   const time = setTimeout(() => end(`the browser took longer than ${timeoutMs} ms`), timeoutMs);
   const memory = setInterval(() => {

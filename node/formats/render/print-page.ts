@@ -19,7 +19,7 @@ const PDF_BYTES_MAX = 32 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 const VIEW_HEIGHT = 1000;
 /** Leaves room for the line box around a page-high image. */
-const PICTURE_ROOM = 24;
+const IMAGE_MARGIN = 24;
 
 /** The default style sheet. */
 const STYLE = `
@@ -38,41 +38,45 @@ export interface PrintedPdf {
   readonly scale: number;
 }
 
-export async function printPage(tools: DevTools, request: PrintRequest): Promise<PrintedPdf> {
-  const { targetId } = await tools.call<{ targetId: string }>('Target.createTarget', { url: 'about:blank' });
-  const attached = await tools.call<{ sessionId: string }>('Target.attachToTarget', {
+export async function printPage(devTools: DevTools, request: PrintRequest): Promise<PrintedPdf> {
+  const { targetId } = await devTools.call<{ targetId: string }>('Target.createTarget', {
+    url: 'about:blank',
+  });
+  const attached = await devTools.call<{ sessionId: string }>('Target.attachToTarget', {
     targetId,
     flatten: true,
   });
-  tools.session = attached.sessionId;
+  devTools.session = attached.sessionId;
   const width = request.page.width - request.page.margin.left - request.page.margin.right;
-  const view = Math.round(width * PIXELS_PER_POINT);
-  interceptRequests(tools, request);
-  await tools.call('Page.enable');
-  await tools.call('DOM.enable');
-  await tools.call('CSS.enable');
-  await tools.call('Fetch.enable', { patterns: [{ urlPattern: '*' }] });
-  await tools.call('Emulation.setScriptExecutionDisabled', { value: true });
-  await tools.call('Emulation.setEmulatedMedia', {
+  const viewportWidth = Math.round(width * PIXELS_PER_POINT);
+  interceptRequests(devTools, request);
+  await devTools.call('Page.enable');
+  await devTools.call('DOM.enable');
+  await devTools.call('CSS.enable');
+  await devTools.call('Fetch.enable', { patterns: [{ urlPattern: '*' }] });
+  await devTools.call('Emulation.setScriptExecutionDisabled', { value: true });
+  await devTools.call('Emulation.setEmulatedMedia', {
     media: 'screen',
     features: [{ name: 'prefers-color-scheme', value: 'light' }],
   });
-  const size = { width: view, height: VIEW_HEIGHT, deviceScaleFactor: 1, mobile: false };
-  await tools.call('Emulation.setDeviceMetricsOverride', size);
-  const loaded = new Promise<void>((resolve) => tools.on('Page.loadEventFired', () => resolve()));
-  const { frameId } = await tools.call<{ frameId: string }>('Page.navigate', { url: PAGE });
+  const size = { width: viewportWidth, height: VIEW_HEIGHT, deviceScaleFactor: 1, mobile: false };
+  await devTools.call('Emulation.setDeviceMetricsOverride', size);
+  const loaded = new Promise<void>((resolve) => devTools.on('Page.loadEventFired', () => resolve()));
+  const { frameId } = await devTools.call<{ frameId: string }>('Page.navigate', { url: PAGE });
   await loaded;
-  const { cssContentSize } = await tools.call<{ cssContentSize: { width: number } }>('Page.getLayoutMetrics');
-  const scale = Math.min(SCALE_MAX, Math.max(1, cssContentSize.width / view));
-  await setPageLayout(tools, frameId, request, scale);
-  return { pdf: await readPdf(tools, request, scale), scale };
+  const { cssContentSize } = await devTools.call<{ cssContentSize: { width: number } }>(
+    'Page.getLayoutMetrics',
+  );
+  const scale = Math.min(SCALE_MAX, Math.max(1, cssContentSize.width / viewportWidth));
+  await setPageLayout(devTools, frameId, request, scale);
+  return { pdf: await readPdf(devTools, request, scale), scale };
 }
 
 /** The maximum image height, which must also fit below the heading on the first page. */
 const pictureHeight = ({ page: { height, margin }, headRoom }: PrintRequest): number =>
-  height - margin.top - margin.bottom - headRoom - PICTURE_ROOM;
+  height - margin.top - margin.bottom - headRoom - IMAGE_MARGIN;
 
-function interceptRequests(tools: DevTools, request: PrintRequest): void {
+function interceptRequests(devTools: DevTools, request: PrintRequest): void {
   const { html, pictures } = request;
   const style = `:root { --page: ${pictureHeight(request)}pt }${STYLE}`;
   const page = `<!doctype html><meta charset="utf-8"><style>${style}</style>${html}`;
@@ -83,12 +87,12 @@ function interceptRequests(tools: DevTools, request: PrintRequest): void {
     ),
   ]);
   const ignore = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
-  tools.on(
+  devTools.on(
     'Fetch.requestPaused',
     ({ requestId, request }: { requestId: string; request: { url: string } }) => {
       const response = responses.get(request.url);
       if (response === undefined) {
-        tools.call('Fetch.failRequest', { requestId, errorReason: 'BlockedByClient' }).catch(ignore);
+        devTools.call('Fetch.failRequest', { requestId, errorReason: 'BlockedByClient' }).catch(ignore);
         return;
       }
       const responseHeaders = [
@@ -97,7 +101,7 @@ function interceptRequests(tools: DevTools, request: PrintRequest): void {
         { name: 'X-Content-Type-Options', value: 'nosniff' },
       ];
       const body = response.body.toString('base64');
-      tools
+      devTools
         .call('Fetch.fulfillRequest', { requestId, responseCode: 200, responseHeaders, body })
         .catch(ignore);
     },
@@ -106,7 +110,7 @@ function interceptRequests(tools: DevTools, request: PrintRequest): void {
 
 /** Sets the page size and the space for our heading, overriding the message's own styles. */
 async function setPageLayout(
-  tools: DevTools,
+  devTools: DevTools,
   frameId: string,
   request: PrintRequest,
   scale: number,
@@ -118,13 +122,13 @@ async function setPageLayout(
     `:root { --page: ${points(pictureHeight(request))} }\n` +
     `@page { size: ${points(width, height)} !important; margin: ${points(margin.top, margin.right, margin.bottom, margin.left)} !important }\n` +
     (headRoom > 0 ? `@page :first { margin-top: ${points(margin.top + headRoom)} !important }` : '');
-  const { styleSheetId } = await tools.call<{ styleSheetId: string }>('CSS.createStyleSheet', { frameId });
-  await tools.call('CSS.setStyleSheetText', { styleSheetId, text: rule });
+  const { styleSheetId } = await devTools.call<{ styleSheetId: string }>('CSS.createStyleSheet', { frameId });
+  await devTools.call('CSS.setStyleSheetText', { styleSheetId, text: rule });
 }
 
-async function readPdf(tools: DevTools, { page }: PrintRequest, scale: number): Promise<Uint8Array> {
+async function readPdf(devTools: DevTools, { page }: PrintRequest, scale: number): Promise<Uint8Array> {
   const inches = (points: number): number => (points * scale) / POINTS_PER_INCH;
-  const { stream } = await tools.call<{ stream: string }>('Page.printToPDF', {
+  const { stream } = await devTools.call<{ stream: string }>('Page.printToPDF', {
     printBackground: true,
     preferCSSPageSize: true,
     generateTaggedPDF: true,
@@ -136,7 +140,10 @@ async function readPdf(tools: DevTools, { page }: PrintRequest, scale: number): 
   let sizeBytes = 0;
   for (;;) {
     const read = { handle: stream, size: READ_BYTES };
-    const piece = await tools.call<{ data: string; eof: boolean; base64Encoded?: boolean }>('IO.read', read);
+    const piece = await devTools.call<{ data: string; eof: boolean; base64Encoded?: boolean }>(
+      'IO.read',
+      read,
+    );
     const octets = Buffer.from(piece.data, piece.base64Encoded ? 'base64' : 'latin1');
     pieces.push(octets);
     sizeBytes += octets.length;

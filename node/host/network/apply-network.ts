@@ -150,8 +150,10 @@ export async function waitUntilApplied(root: string, { interfaces = [] }: Networ
     const [state, links] = await Promise.all([readNetwork(root), ipLinks(root)]);
     const pending = interfaces.find(({ name, addresses }) => {
       const index = links.find(({ ifname }) => ifname === name)?.ifindex ?? 0;
-      const has = state.interfaces.find((link) => link.name === name)?.addresses ?? [];
-      return networkFileOf(root, index) !== `/${linkFile(name)}` || sorted(has) !== sorted(addresses);
+      const currentAddresses = state.interfaces.find((link) => link.name === name)?.addresses ?? [];
+      return (
+        networkFileOf(root, index) !== `/${linkFile(name)}` || sorted(currentAddresses) !== sorted(addresses)
+      );
     });
     if (!pending) return;
     if (polls === POLLS_MAX)

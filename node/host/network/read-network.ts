@@ -72,18 +72,20 @@ export function networkFileOf(root: string, index: number): string | null {
 
 function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
   const addresses = link.addr_info.filter(({ scope }) => scope === 'global');
-  const written = (isDynamic: boolean): string[] =>
+  const cidrsOf = (isDynamic: boolean): string[] =>
     addresses
       .filter(({ dynamic = false }) => dynamic === isDynamic)
       .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
-  const own = allRoutes.filter(({ dev }) => dev === link.ifname);
+  const linkRoutes = allRoutes.filter(({ dev }) => dev === link.ifname);
   const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
   const rangeOf = (dst: string): string =>
     dst === 'default' || dst.includes('/') ? dst : `${dst}/${dst.includes(':') ? 128 : 32}`;
   const file = networkFileOf(root, link.ifindex);
   const text = file === null ? '' : readOrEmpty(join(root, file));
   const isSpecial =
-    link.master !== undefined || SPECIAL.test(text) || own.some((one) => isStatic(one) && !one.gateway);
+    link.master !== undefined ||
+    SPECIAL.test(text) ||
+    linkRoutes.some((one) => isStatic(one) && !one.gateway);
   return {
     name: link.ifname,
     mac: link.address ?? '',
@@ -91,13 +93,15 @@ function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): Link
     dhcp:
       /^\s*DHCP\s*=\s*(?:yes|true|ipv4)/m.test(text) ||
       addresses.some(({ family, dynamic }) => family === 'inet' && dynamic),
-    addresses: written(false),
-    routes: own.flatMap((one) =>
+    addresses: cidrsOf(false),
+    routes: linkRoutes.flatMap((one) =>
       isStatic(one) && one.gateway ? [{ to: rangeOf(one.dst), via: one.gateway }] : [],
     ),
     given: [
-      ...written(true),
-      ...own.flatMap((one) => (!isStatic(one) && one.gateway ? [`${one.dst} via ${one.gateway}`] : [])),
+      ...cidrsOf(true),
+      ...linkRoutes.flatMap((one) =>
+        !isStatic(one) && one.gateway ? [`${one.dst} via ${one.gateway}`] : [],
+      ),
     ],
     fixedBy: isSpecial ? 'special' : file === null && addresses.length > 0 ? 'unmanaged' : null,
   };

@@ -33,12 +33,12 @@ function parseParams<T>(schema: z.ZodType<T>, params: unknown): T {
 
 export async function serveNetwork(args: string[]): Promise<void> {
   const options = { root: { type: 'string' }, socket: { type: 'string' } } as const;
-  const { root: given, socket } = parseArgs({ args, options, strict: false }).values;
-  if (typeof given !== 'string' || typeof socket !== 'string')
+  const { root: rootOption, socket } = parseArgs({ args, options, strict: false }).values;
+  if (typeof rootOption !== 'string' || typeof socket !== 'string')
     throw new SettingsError(
       'sealgate network serve --root / --socket PATH\nOn Debian: systemctl enable --now sealgate-network',
     );
-  const root = resolve(given);
+  const root = resolve(rootOption);
   const log = processLog('network');
   const trials = new NetworkTrials(root, log);
   const server = await ipcServer(socket, {

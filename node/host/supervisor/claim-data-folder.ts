@@ -5,7 +5,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { type Holder, isLocked, lastHolder, takeLock } from './process-lock.ts';
+import { isLocked, type LockHolder, lastHolder, takeLock } from './process-lock.ts';
 
 const START = 'start';
 const POLL_MS = 50;
@@ -63,6 +63,6 @@ function alreadyRunningError(root: string, what: string, name: string): DataFold
   );
 }
 
-function describeHolder({ pid, sinceMs }: Holder): string {
+function describeHolder({ pid, sinceMs }: LockHolder): string {
   return `process ${pid}, since ${new Date(sinceMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 }

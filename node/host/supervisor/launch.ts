@@ -72,11 +72,11 @@ export function launchUnit(request: LaunchRequest): Launched {
   let socket: ReturnType<typeof connectToUnit> | undefined;
 
   function call(triesLeft: number): void {
-    const own = connectToUnit(name);
-    socket = own;
+    const connection = connectToUnit(name);
+    socket = connection;
     const read = frameReader(onMessage, () => MESSAGE_BYTES_MAX);
-    own.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
-    own.on('data', (chunk) => {
+    connection.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
+    connection.on('data', (chunk) => {
       try {
         read(chunk);
       } catch (error) {
@@ -84,9 +84,9 @@ export function launchUnit(request: LaunchRequest): Launched {
         kill();
       }
     });
-    own.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
-    own.on('end', () => own.destroy());
-    own.on('close', () => {
+    connection.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
+    connection.on('end', () => connection.destroy());
+    connection.on('close', () => {
       if (pid === null && triesLeft > 0)
         setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), CONNECT_RETRY_MS);
       else ended();

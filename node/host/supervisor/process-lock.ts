@@ -17,7 +17,7 @@ const IGNORED_WRITE_ERRORS = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS
 const SQLITE_BUSY = 5;
 const BUSY_TIMEOUT_MS = 200; // `isLocked` in another process holds the lock for about a millisecond.
 
-export interface Holder {
+export interface LockHolder {
   readonly pid: number;
   readonly sinceMs: number;
   /** Started by `sealgate start`, and exits with it. */
@@ -31,27 +31,27 @@ export interface Holder {
 /** Keeps the databases from being garbage-collected, which would release their locks. */
 const locks: DatabaseSync[] = [];
 
-const ownersOf = (root: string): string => join(root, 'owners');
+const lockFolderOf = (root: string): string => join(root, 'owners');
 
 /** Holds the lock until this process exits. Returns false if another process has it. */
 export function takeLock(root: string, name: string, supervised: boolean): boolean {
   // Under the permission model the folder already exists and cannot be created
   // (node/platform/config/permission-arguments.ts).
-  if (process.permission === undefined) mkdirSync(ownersOf(root), { recursive: true, mode: FOLDER_MODE });
+  if (process.permission === undefined) mkdirSync(lockFolderOf(root), { recursive: true, mode: FOLDER_MODE });
   const lock = new DatabaseSync(lockFileOf(root, name), { timeout: BUSY_TIMEOUT_MS });
   // Nothing is written, so no journal file is needed.
   if (!tryExec(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
   locks.push(lock);
   const before = lastHolder(root, name);
   const folderId = before?.folderId ?? randomUUID();
-  const holder: Holder = { pid: process.pid, sinceMs: Date.now(), supervised, root, folderId };
+  const holder: LockHolder = { pid: process.pid, sinceMs: Date.now(), supervised, root, folderId };
   writeRecord(recordOf(root, name), holder);
   if (before !== null && before.root !== root) updateOtherCopy(before.root, name, holder);
   return true;
 }
 
 /** Records the new holder in the other copy of this folder. */
-function updateOtherCopy(root: string, name: string, holder: Holder): void {
+function updateOtherCopy(root: string, name: string, holder: LockHolder): void {
   if (lastHolder(root, name)?.folderId !== holder.folderId) return;
   try {
     writeRecord(recordOf(root, name), holder);
@@ -60,7 +60,7 @@ function updateOtherCopy(root: string, name: string, holder: Holder): void {
   }
 }
 
-function writeRecord(path: string, holder: Holder): void {
+function writeRecord(path: string, holder: LockHolder): void {
   try {
     // Never follow a link: processes with different users share this folder.
     rmSync(`${path}.tmp`, { force: true });
@@ -83,16 +83,16 @@ export function isLocked(root: string, name: string): boolean {
 }
 
 /** The current or last holder, or null if none has been recorded. */
-export function lastHolder(root: string, name: string): Holder | null {
+export function lastHolder(root: string, name: string): LockHolder | null {
   try {
-    return JSON.parse(readFileSync(recordOf(root, name), 'utf8')) as Holder;
+    return JSON.parse(readFileSync(recordOf(root, name), 'utf8')) as LockHolder;
   } catch {
     return null;
   }
 }
 
-const lockFileOf = (root: string, name: string): string => join(ownersOf(root), `${name}.lock`);
-const recordOf = (root: string, name: string): string => join(ownersOf(root), `${name}.json`);
+const lockFileOf = (root: string, name: string): string => join(lockFolderOf(root), `${name}.lock`);
+const recordOf = (root: string, name: string): string => join(lockFolderOf(root), `${name}.json`);
 
 /** Returns false, and closes the database, if another process has the lock. */
 function tryExec(lock: DatabaseSync, statement: string): boolean {

@@ -102,9 +102,9 @@ export const PROCESS_NAMES = Object.keys(TABLE) as readonly ProcessName[];
 
 const rowOf = (name: ProcessName): ProcessRow => TABLE[name];
 
-export const needOf = (name: ProcessName): ProcessRow['need'] => rowOf(name).need;
+export const mailFlowRoleOf = (name: ProcessName): ProcessRow['need'] => rowOf(name).need;
 
-export const isWanted = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
+export const isProcessEnabled = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
   rowOf(name).isWanted?.(settings, layout) ?? true;
 
 /** Returns the Node.js options that confine a process to its own files, and creates the folders it needs. */

@@ -6,7 +6,7 @@ import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
+import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type { FailedStart, RestartReport, RestartResponse, Rollback } from './supervisor-client.ts';
 
@@ -50,7 +50,7 @@ function restarter(
 ) {
   const { processes } = supervised;
   const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, first]));
-  const isKept = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
+  const isSupervised = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
   return {
     /** Throws with a message for the operator. */
     read(): Settings {
@@ -62,15 +62,15 @@ function restarter(
     },
     outdated: (settings: Settings): ProcessName[] =>
       PROCESS_NAMES.filter((name) =>
-        isWanted(name, settings, layout)
-          ? !isKept(name) || isAffected(name, runningSettings.get(name) ?? first, settings)
-          : isKept(name),
+        isProcessEnabled(name, settings, layout)
+          ? !isSupervised(name) || isAffected(name, runningSettings.get(name) ?? first, settings)
+          : isSupervised(name),
       ),
     /** Stops all before starting any, because one may take over another's port. */
     async renew(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
       const starts = names.map(async (name) => {
-        if (isClosed() || !isWanted(name, settings, layout)) return [];
+        if (isClosed() || !isProcessEnabled(name, settings, layout)) return [];
         runningSettings.set(name, settings);
         const problem = await processes.get(name)?.start(false);
         return problem ? [{ name, problem }] : [];
@@ -101,7 +101,7 @@ export async function serveRestarts(
       throw new Error('The rollback file is not the configuration file.');
     const names = select(settings);
     log.warn({ processes: names }, 'restart requested');
-    const restarted = names.filter((name) => isWanted(name, settings, layout));
+    const restarted = names.filter((name) => isProcessEnabled(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
       last = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
@@ -138,7 +138,7 @@ export async function serveRestarts(
     calls: {
       restart: ({ name }: { name: ProcessName }) =>
         enqueue((settings) => {
-          if (PROCESS_NAMES.includes(name) && isWanted(name, settings, layout)) return [name];
+          if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
       reload: ({ wayBack }: { wayBack?: Rollback }) => enqueue(outdated, wayBack ?? undefined),

@@ -30,7 +30,7 @@ export interface SupervisedProcess {
    * invalid setting does not end the wait, since it may still be corrected. Only the first run uses `justRead`; later
    * runs read the file, because it or the program may have changed.
    */
-  start(keepRetrying: boolean, justRead?: Settings): Promise<string | null>;
+  start(keepRetrying: boolean, initialSettings?: Settings): Promise<string | null>;
   stop(): Promise<void>;
 }
 
@@ -85,7 +85,7 @@ export function supervisedProcess(
   return {
     isSupervised: () => isSupervised,
     served: served.promise,
-    start(keepRetrying, justRead) {
+    start(keepRetrying, initialSettings) {
       isSupervised = true;
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
@@ -96,7 +96,7 @@ export function supervisedProcess(
         problem = String(notification.problem);
         if (!keepRetrying) resolve(problem);
       };
-      launch(justRead ?? null);
+      launch(initialSettings ?? null);
       return promise.finally(() => clearTimeout(timeout));
     },
     async stop() {

@@ -15,7 +15,7 @@ import type { ProcessContext, RunningProcess } from '#node/platform/runtime/runn
 import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
-import { isWanted, PROCESS_NAMES } from './process-table.ts';
+import { isProcessEnabled, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
 import { supervisedProcess } from './supervised-process.ts';
 
@@ -36,24 +36,24 @@ export async function superviseGateway(
   // A standalone webmail server may share the data folder of a demo gateway.
   await claimDataFolder(
     context,
-    PROCESS_NAMES.filter((name) => name !== 'webmail' || isWanted(name, settings, layout)),
+    PROCESS_NAMES.filter((name) => name !== 'webmail' || isProcessEnabled(name, settings, layout)),
   );
   const current = (): ProcessContext => ({ ...context, settings });
   const processes = new Map(
     PROCESS_NAMES.map((name) => [name, supervisedProcess(name, { main: MAIN, args }, current)]),
   );
-  const wanted = [...processes].filter(([name]) => isWanted(name, settings, layout));
+  const enabledProcesses = [...processes].filter(([name]) => isProcessEnabled(name, settings, layout));
 
   /** Start `peer` as soon as this gateway has created or joined a cluster. */
-  const watching = setInterval(() => {
-    if (!isWanted('peer', settings, layout)) return;
-    clearInterval(watching);
+  const membershipPoll = setInterval(() => {
+    if (!isProcessEnabled('peer', settings, layout)) return;
+    clearInterval(membershipPoll);
     const peer = processes.get('peer');
     if (peer && !peer.isSupervised()) void peer.start(true);
   }, MEMBER_POLL_MS).unref();
 
   // Start in parallel: each process waits for the sockets and files that it needs.
-  const started = Promise.all(wanted.map(([, child]) => child.start(true, settings)));
+  const started = Promise.all(enabledProcesses.map(([, child]) => child.start(true, settings)));
   const restarts = await serveRestarts(context, {
     processes,
     started,
@@ -62,19 +62,19 @@ export async function superviseGateway(
       settings = next;
     },
   });
-  const late = (await started).flatMap((problem, index) =>
-    problem === null ? [] : [`  ${wanted[index]?.[0]}: ${problem}`],
+  const notReady = (await started).flatMap((problem, index) =>
+    problem === null ? [] : [`  ${enabledProcesses[index]?.[0]}: ${problem}`],
   );
   // Keep going: the other processes work, and the admin UI may be the way to fix it.
-  if (late.length > 0)
-    console.log(['Sealgate is running, but these processes are not ready yet:', ...late].join('\n'));
-  void Promise.all(wanted.map(([, child]) => child.served)).then(() => announce(context));
+  if (notReady.length > 0)
+    console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
+  void Promise.all(enabledProcesses.map(([, child]) => child.served)).then(() => announce(context));
   // Node.js cannot write to this kind of socket (sd_notify(3)).
   if (process.env.NOTIFY_SOCKET)
     spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
   return {
     async stop() {
-      clearInterval(watching);
+      clearInterval(membershipPoll);
       await restarts.close();
       for (const child of [...processes.values()].reverse()) await child.stop();
       await endForwarding();

@@ -18,23 +18,25 @@ function entriesOf(grants: Grants, users: Users, { isFolder }: { isFolder: boole
   for (const [names = [], letters] of grants)
     for (const name of names) permissions.set(name, (permissions.get(name) ?? '') + letters);
   const all = isFolder ? 'rwx' : 'rw-';
-  const named = [...permissions].map(([name, letters]) => {
+  const namedUserEntries = [...permissions].map(([name, letters]) => {
     return `user:${users[name].uid}:${[...all].map((letter) => (letters.includes(letter) ? letter : '-')).join('')}`;
   });
-  return [`user::${all}`, ...named, 'group::---', `mask::${all}`];
+  return [`user::${all}`, ...namedUserEntries, 'group::---', `mask::${all}`];
 }
 
-const onContent = (row: FolderRights): Grants => [
+const contentGrants = (row: FolderRights): Grants => [
   [row.write, 'rwx'],
   [row.use, 'rwx'],
   [row.read, 'rx'],
   [row.isLeftOut ? [] : ['backup'], 'rx'],
 ];
 
-function inherited(row: FolderRights, users: Users): string[] {
+function defaultAclEntries(row: FolderRights, users: Users): string[] {
   // A file's creation mode masks this entry, so only files created with SHOWN_MODE keep it.
   const other = row.shown ? 'other::r--' : 'other::---';
-  return [...entriesOf(onContent(row), users, { isFolder: true }), other].map((entry) => `default:${entry}`);
+  return [...entriesOf(contentGrants(row), users, { isFolder: true }), other].map(
+    (entry) => `default:${entry}`,
+  );
 }
 
 function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): string {
@@ -48,7 +50,7 @@ function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): str
 export function folderAcl(row: FolderRights, users: Users): string {
   const [owner] = row.write;
   const grants: Grants = [
-    ...onContent({ ...row, use: [] }),
+    ...contentGrants({ ...row, use: [] }),
     [row.guests, 'rwx'],
     [[...(row.pass ?? []), 'start'], 'x'],
   ];
@@ -56,7 +58,7 @@ export function folderAcl(row: FolderRights, users: Users): string {
     ...(owner ? [] : ['# flags: --t']),
     ...entriesOf(grants, users, { isFolder: true }),
     'other::---',
-    ...inherited(row, users),
+    ...defaultAclEntries(row, users),
   ]);
 }
 
@@ -67,8 +69,8 @@ export function contentAcl(
   { path, owner, isFolder, isShown }: { path: string; owner: Ids; isFolder: boolean; isShown: boolean },
 ): string {
   return blockOf(path, owner, [
-    ...entriesOf(onContent(row), users, { isFolder }),
+    ...entriesOf(contentGrants(row), users, { isFolder }),
     isShown ? 'other::r--' : 'other::---',
-    ...(isFolder ? inherited(row, users) : []),
+    ...(isFolder ? defaultAclEntries(row, users) : []),
   ]);
 }

@@ -81,7 +81,12 @@ export function socketLocations(
 }
 
 export function folderRights(layout: Layout): FolderRights[] {
-  return [...commonRights(layout), ...ownRights(layout), ...spoolRights(layout), ...queueRights(layout)];
+  return [
+    ...commonRights(layout),
+    ...processFolderRights(layout),
+    ...spoolRights(layout),
+    ...queueRights(layout),
+  ];
 }
 
 function commonRights(layout: Layout): FolderRights[] {
@@ -104,7 +109,7 @@ function commonRights(layout: Layout): FolderRights[] {
 }
 
 /** The folders owned by a single process, and what others may read there. */
-function ownRights(layout: Layout): FolderRights[] {
+function processFolderRights(layout: Layout): FolderRights[] {
   const certificates = /^(public|certificate)\.pem$/;
   /** The server generates its key, and `protect` adds the certificate. */
   const tls = (path: string, server: Principal): FolderRights[] => [
@@ -149,8 +154,8 @@ function ownRights(layout: Layout): FolderRights[] {
 
 /** A message file keeps its original ACL as it moves through these folders, and `receive` finally reuses it for another message. */
 function spoolRights(layout: Layout): FolderRights[] {
-  const inner: readonly Principal[] = ['protect', 'peer', 'web'];
-  const behind = [
+  const spoolUsers: readonly Principal[] = ['protect', 'peer', 'web'];
+  const laterStageFolders = [
     layout.spoolHold,
     layout.spoolKept,
     layout.spoolDone,
@@ -168,9 +173,9 @@ function spoolRights(layout: Layout): FolderRights[] {
       shown: /^(spool\.pub|shadow\.json|fence\.json)$/,
     },
     ...[layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
-      (path): FolderRights => ({ path, write: [...inner, 'receive'] }),
+      (path): FolderRights => ({ path, write: [...spoolUsers, 'receive'] }),
     ),
-    ...behind.map((path): FolderRights => ({ path, write: inner, use: ['receive'] })),
+    ...laterStageFolders.map((path): FolderRights => ({ path, write: spoolUsers, use: ['receive'] })),
     { path: layout.scratch, write: ['protect', 'web'], isLeftOut: true },
     { path: layout.shadow, write: ['peer'], pass: ['web'], use: ['protect', 'web', 'receive'] },
   ];

@@ -26,7 +26,7 @@ import { RightsError, setfacl } from './setfacl.ts';
 const BATCH_SIZE = 10_000;
 
 export function setRights(layout: Layout, users: Users): void {
-  const rows = [...folderRights(layout), ...asideRights(layout)].sort(
+  const rows = [...folderRights(layout), ...preJoinLogRights(layout)].sort(
     (a, b) => a.path.length - b.path.length,
   );
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
@@ -44,20 +44,20 @@ export function setRights(layout: Layout, users: Users): void {
     .update(`${statSync(layout.keys).ino} ${folders}`)
     .digest('hex');
   const isUnchanged = readTextIfExists(stamp) === fingerprint;
-  const named = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
+  const skippedPaths = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
   const blocks: string[] = [];
   for (const row of rows) {
     const creators = new Set(
       [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
     );
-    for (const { path, isFolder, uid, mode } of contentOf(row.path, named)) {
+    for (const { path, isFolder, uid, mode } of contentOf(row.path, skippedPaths)) {
       const owner = ownerOf(row, path, users);
       const isShown = !isFolder && row.shown?.test(basename(path)) === true;
       const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
       const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
       if (isUnchanged && hasRightOwner && (mode & needed) === needed) continue;
-      const own = withOldCertificate(row, path, layout);
-      blocks.push(contentAcl(own, users, { path, owner, isFolder, isShown }));
+      const effectiveRow = withLegacyCertificateReader(row, path, layout);
+      blocks.push(contentAcl(effectiveRow, users, { path, owner, isFolder, isShown }));
       if (blocks.length === BATCH_SIZE) setfacl(['--restore=-'], blocks.splice(0).join(''));
     }
   }
@@ -66,7 +66,7 @@ export function setRights(layout: Layout, users: Users): void {
 }
 
 /** The log from before a join, which `ledger` searches for events that the cluster lacks. */
-function asideRights({ root }: Layout): FolderRights[] {
+function preJoinLogRights({ root }: Layout): FolderRights[] {
   mkdirSync(root, { recursive: true, mode: 0o700 });
   return readdirSync(root)
     .filter((name) => name.startsWith('before-join-'))
@@ -99,14 +99,14 @@ function linkSockets(layout: Layout): void {
 /** Yields files and folders only; servers recreate their sockets. */
 function* contentOf(
   folder: string,
-  named: ReadonlySet<string>,
+  skippedPaths: ReadonlySet<string>,
 ): Generator<{ path: string; isFolder: boolean; uid: number; mode: number }> {
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
-    const found = named.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be running and deleting files.
+    const found = skippedPaths.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be running and deleting files.
     if (!found?.isFile() && !found?.isDirectory()) continue;
     yield { path, isFolder: found.isDirectory(), uid: found.uid, mode: found.mode };
-    if (found.isDirectory()) yield* contentOf(path, named);
+    if (found.isDirectory()) yield* contentOf(path, skippedPaths);
   }
 }
 
@@ -120,7 +120,11 @@ function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: strin
 }
 
 /** Single-user installations keep all server certificates in one folder. */
-function withOldCertificate(row: FolderRights, path: string, { serverCertificates }: Layout): FolderRights {
+function withLegacyCertificateReader(
+  row: FolderRights,
+  path: string,
+  { serverCertificates }: Layout,
+): FolderRights {
   const server = TLS_SERVERS.find((name) => path === join(serverCertificates, `${name}.pem`));
   return server ? { ...row, read: [...(row.read ?? []), server] } : row;
 }

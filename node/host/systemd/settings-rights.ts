@@ -59,16 +59,16 @@ export function setSettingsRights(file: string, users: Users): void {
     chownSync(file, isReadOnly ? 0 : users.web.uid, users.web.gid);
     chmodSync(file, isReadOnly ? 0o444 : SETTINGS_MODE);
   }
-  for (const named of referencedPaths(file)) {
-    const readers = readersOf(named).map((who) => users[who].uid);
-    const path = existsSync(named.path) ? realpathSync(named.path) : '';
+  for (const referenced of referencedPaths(file)) {
+    const readers = readersOf(referenced).map((who) => users[who].uid);
+    const path = existsSync(referenced.path) ? realpathSync(referenced.path) : '';
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
     const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
     setfacl(['-R', '-P', '-m', grant('rX'), path]);
     // Also grant access along the path to a symbolic link.
-    for (const end of new Set([path, join(realpathSync(dirname(named.path)), 'file')]))
-      for (let above = dirname(end); above.startsWith(`${folder}/`); above = dirname(above))
-        setfacl(['-m', grant('rx'), above]);
+    for (const end of new Set([path, join(realpathSync(dirname(referenced.path)), 'file')]))
+      for (let ancestor = dirname(end); ancestor.startsWith(`${folder}/`); ancestor = dirname(ancestor))
+        setfacl(['-m', grant('rx'), ancestor]);
   }
 }
 

@@ -83,9 +83,9 @@ function isOlder(version: string, than: string): boolean {
 /** The names of gateways known to run an older version. */
 export const outdatedGateways = (
   gateways: readonly { name: string; version: string }[],
-  wanted: string,
+  targetVersion: string,
 ): string[] =>
-  gateways.filter(({ version }) => version !== '' && isOlder(version, wanted)).map(({ name }) => name);
+  gateways.filter(({ version }) => version !== '' && isOlder(version, targetVersion)).map(({ name }) => name);
 
 export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
   const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
@@ -94,7 +94,7 @@ export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrai
 }
 
 /** The versions that every self-installing gateway has or can install, newest last. */
-export function commonOffers({ members }: Survey): string[] {
+export function commonVersions({ members }: Survey): string[] {
   const installing = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );

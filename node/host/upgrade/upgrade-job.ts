@@ -28,21 +28,22 @@ export class UpgradeJob {
   /** A sentence describing what this gateway's step is waiting for, or empty. */
   waitsFor = '';
   /** The outcome of consecutive polls, and when it was first seen. */
-  #found = { revision: 0, kind: '', sinceMs: 0 };
+  #lastOutcome = { revision: 0, kind: '', sinceMs: 0 };
 
   /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
   async poll(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
-    const turn = currentGatewayOf(upgrade);
-    if (upgrade?.state !== 'running' || turn === null) return;
-    const isOwn = turn.node === ports.node;
-    const outcome = await (isOwn ? upgradeSteps(upgrade, ports) : watchPeer(turn.node, ports)).catch(
-      ({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }),
-    );
-    this.waitsFor = isOwn && outcome.kind !== 'done' ? outcome.why : '';
+    const currentGateway = currentGatewayOf(upgrade);
+    if (upgrade?.state !== 'running' || currentGateway === null) return;
+    const isThisGateway = currentGateway.node === ports.node;
+    const outcome = await (isThisGateway
+      ? upgradeSteps(upgrade, ports)
+      : watchPeer(currentGateway.node, ports)
+    ).catch(({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }));
+    this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.why : '';
     const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
-    if (this.#found.revision !== revision || this.#found.kind !== outcome.kind)
-      this.#found = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
-    const elapsedMs = ports.nowMs() - this.#found.sinceMs;
+    if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
+      this.#lastOutcome = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
+    const elapsedMs = ports.nowMs() - this.#lastOutcome.sinceMs;
     const at = Date.now();
     if (outcome.kind === 'done') {
       const way = outcome.way ?? upgrade.way;
@@ -60,9 +61,9 @@ export class UpgradeJob {
 
   /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
   #isOverdue(upgrade: Upgrade, { node }: JobPorts, elapsedMs: number): boolean {
-    const isTried =
+    const isVerifying =
       currentGatewayOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    return (isTried ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
+    return (isVerifying ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
   }
 }
 

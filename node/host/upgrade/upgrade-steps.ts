@@ -55,29 +55,29 @@ export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<
 
 async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const survey = await ports.survey();
-  const own = survey.members.find(({ node }) => node === ports.node);
-  if (!own?.facts) return { kind: 'fault', why: 'it is no longer a member of the cluster' };
+  const thisMember = survey.members.find(({ node }) => node === ports.node);
+  if (!thisMember?.facts) return { kind: 'fault', why: 'it is no longer a member of the cluster' };
   const obstacles = obstaclesIn(survey);
   if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
-  const lack = lacksVersion(own, version);
-  if (lack !== '') return { kind: 'fault', why: lack };
-  const drain = ports.version === version ? 'none' : drainModeOf(own, survey, withoutDrain);
-  return { kind: 'done', way: { drain, byHand: own.facts.offers === null, from: ports.version } };
+  const versionProblem = lacksVersion(thisMember, version);
+  if (versionProblem !== '') return { kind: 'fault', why: versionProblem };
+  const drain = ports.version === version ? 'none' : drainModeOf(thisMember, survey, withoutDrain);
+  return { kind: 'done', way: { drain, byHand: thisMember.facts.offers === null, from: ports.version } };
 }
 
-const otherVersion = (runs: string, wanted: string): StepOutcome => ({
+const otherVersion = (runningVersion: string, targetVersion: string): StepOutcome => ({
   kind: 'fault',
-  why: `it runs version ${runs}, not ${wanted}`,
+  why: `it runs version ${runningVersion}, not ${targetVersion}`,
 });
 
 /** The operator may arrive hours later, and is asked to install only while all other members are up. */
 async function installedByHand(
-  wanted: string,
+  targetVersion: string,
   { from }: UpgradeMode,
   ports: StepPorts,
 ): Promise<StepOutcome> {
-  if (ports.version === wanted) return DONE;
-  if (ports.version !== from) return otherVersion(ports.version, wanted);
+  if (ports.version === targetVersion) return DONE;
+  if (ports.version !== from) return otherVersion(ports.version, targetVersion);
   const survey = await ports.survey();
   const others = survey.members.filter(({ node }) => node !== ports.node);
   const obstacles = obstaclesIn({ ...survey, members: others });

@@ -8,7 +8,7 @@ import fr from '#locales/fr/key-server.json' with { type: 'json' };
 import nl from '#locales/nl/key-server.json' with { type: 'json' };
 import type { PublishedAuthority, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
 import type { LookupResult } from '#node/partners/key-server/lookup/rate-limit.ts';
-import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { formatWait, withPageTexts } from '#node/partners/page-kit/texts.ts';
 
@@ -22,23 +22,23 @@ export interface SearchState {
   readonly authorities: readonly PublishedAuthority[];
 }
 
-export function searchPage(frame: Frame, { typed, found, authorities }: SearchState): string {
-  const t = keyServerTexts(frame.language);
+export function searchPage(pageContext: PageContext, { typed, found, authorities }: SearchState): string {
+  const t = keyServerTexts(pageContext.language);
   const anchors = authorities.filter(({ isAnchor }) => isAnchor);
   return page(
-    frame,
+    pageContext,
     t('title'),
-    html`${typed === '' ? null : problemAlert(frame.language, typed, found)}
+    html`${typed === '' ? null : problemAlert(pageContext.language, typed, found)}
 <p>${t('lead')}</p>
 <form method="get" action="./" class="stack">
-<input type="hidden" name="language" value="${frame.language}">
+<input type="hidden" name="language" value="${pageContext.language}">
 <label for="address">${t('address')}</label>
 <input id="address" name="address" type="email" value="${typed}" autocomplete="email" autocapitalize="none" spellcheck="false" maxlength="254" required>
 <button type="submit">${t('search')}</button>
 </form>
-${found?.kind === 'found' ? personOf(frame.language, found.value) : null}
-${anchors.length === 0 ? null : html`<section><h2>${t('authorities')}</h2><p>${t('authoritiesText')}</p>${anchors.map((one) => authorityOf(frame.language, one))}</section>`}
-${languageLinks(frame.language, typed)}`,
+${found?.kind === 'found' ? personOf(pageContext.language, found.value) : null}
+${anchors.length === 0 ? null : html`<section><h2>${t('authorities')}</h2><p>${t('authoritiesText')}</p>${anchors.map((one) => authorityOf(pageContext.language, one))}</section>`}
+${languageLinks(pageContext.language, typed)}`,
   );
 }
 

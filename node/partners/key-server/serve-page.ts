@@ -5,7 +5,7 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isLanguage } from '#domain/kernel/language.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import { serveAssets } from '../page-kit/app.ts';
 import { sendPage } from '../page-kit/http.ts';
@@ -56,7 +56,7 @@ export function servePage(
 ): void {
   serveAssets(app);
 
-  async function frameOf(request: FastifyRequest<Search>): Promise<Frame> {
+  async function pageContextOf(request: FastifyRequest<Search>): Promise<PageContext> {
     const { language: chosen } = request.query;
     const language = isLanguage(chosen) ? chosen : browserLanguage(request);
     const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
@@ -76,10 +76,10 @@ export function servePage(
     const typed = searchedAddress(request);
     const parsed = parseMailbox(typed);
     const address = parsed.ok ? parsed.address.text : null;
-    const [frame, known] = await Promise.all([frameOf(request), authorities().catch(() => [])]);
+    const [pageContext, known] = await Promise.all([pageContextOf(request), authorities().catch(() => [])]);
     const found = address === null ? null : await lookUp(request.ip, () => keys.ofAddress({ address }));
     const status = found?.kind === 'too-many' ? 429 : found?.kind === 'unavailable' ? 503 : 200;
-    const text = searchPage(frame, { typed, found, authorities: known });
+    const text = searchPage(pageContext, { typed, found, authorities: known });
     return sendPage(reply, status, text);
   });
 

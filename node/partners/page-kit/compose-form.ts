@@ -1,7 +1,7 @@
 /** The compose form of the portal and webmail: text and attachments, with data attributes for the script. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { type Frame, tokenField } from './frame.ts';
+import { type PageContext, tokenField } from './frame.ts';
 import { type Html, html } from './html.ts';
 import { formatFileSize, pageTexts } from './texts.ts';
 
@@ -56,7 +56,7 @@ export function problemText(language: Language, problem: FormProblem, limits: Co
   return pageTexts(language)(`common.formProblems.${problem}`, valuesOf(language, limits));
 }
 
-export function composeForm({ language }: Frame, limits: ComposeLimits, props: ComposeFormProps): Html {
+export function composeForm({ language }: PageContext, limits: ComposeLimits, props: ComposeFormProps): Html {
   const t = pageTexts(language);
   const limit = valuesOf(language, limits);
   const { draft } = props;

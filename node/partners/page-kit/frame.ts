@@ -10,7 +10,7 @@ import type { Branding } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
 import { formatTimestamp, pageTexts } from './texts.ts';
 
-export interface Frame {
+export interface PageContext {
   readonly language: Language;
   readonly branding: Branding;
   readonly root: './' | '../' | '../../';
@@ -27,8 +27,8 @@ export interface Frame {
 /** Used until a link has identified the organisation. */
 export const DEFAULT_BRANDING: Branding = { organisation: '', colour: '#1c5d99', logo: null, footer: '' };
 
-export function page(frame: Frame, title: string, content: Html): string {
-  const { language, branding, root, more } = frame;
+export function page(pageContext: PageContext, title: string, content: Html): string {
+  const { language, branding, root, more } = pageContext;
   return html`${new Html('<!doctype html>')}
 <html lang="${language}">
 <head>
@@ -43,7 +43,7 @@ export function page(frame: Frame, title: string, content: Html): string {
 ${(more?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
 </head>
 <body>
-<header class="band"><div class="inner">${brand(branding)}${languageForm(frame)}</div></header>
+<header class="band"><div class="inner">${brand(branding)}${languageForm(pageContext)}</div></header>
 ${more?.nav ?? null}
 <main class="inner">
 <h1>${title}</h1>
@@ -62,7 +62,7 @@ function brand({ logo, organisation }: Branding): Html {
   return html`<img class="logo" src="data:${logo.type};base64,${logo.base64}" alt="${organisation}">`;
 }
 
-function languageForm({ language, returnPath, root }: Frame): Html {
+function languageForm({ language, returnPath, root }: PageContext): Html {
   if (returnPath === null) return html``;
   const choices = LANGUAGES.map(
     (one) =>
@@ -96,11 +96,11 @@ export function withDate(language: Language, text: string, atMs: number): Html {
 export const tokenField = (formToken: string): Html =>
   html`<input type="hidden" name="token" value="${formToken}">`;
 
-export const signOutButton = ({ language }: Frame, formToken: string): Html =>
+export const signOutButton = ({ language }: PageContext, formToken: string): Html =>
   html`${tokenField(formToken)}<button type="submit" class="quiet">${pageTexts(language)('common.signOut')}</button>`;
 
 /** Shows a text that could not be sent, because its author has no other copy of it. */
-export function unsentText({ language }: Frame, message: string): Html {
+export function unsentText({ language }: PageContext, message: string): Html {
   return html`<div class="stack"><label for="written">${pageTexts(language)('common.yourText')}</label>
 <textarea id="written" rows="12" readonly>
 ${message}</textarea></div>`;

@@ -1,7 +1,7 @@
 /** Requests and responses, as the portal, webmail and the key server handle them. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
-import type { Frame } from './frame.ts';
+import type { PageContext } from './frame.ts';
 
 const YEAR_SECONDS = 365 * 86_400;
 
@@ -19,7 +19,7 @@ export const sendError = (reply: FastifyReply, status: number): FastifyReply =>
 export const pathOf = ({ url }: FastifyRequest): string => url.split('?')[0] ?? '';
 
 /** The relative path from the requested page to the site's root. */
-export function rootOf(request: FastifyRequest): Frame['root'] {
+export function rootOf(request: FastifyRequest): PageContext['root'] {
   const depth = pathOf(request).split('/').length - 2;
   return (['./', '../'] as const)[depth] ?? '../../';
 }

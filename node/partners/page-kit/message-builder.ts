@@ -17,7 +17,7 @@ const NAME_CHARS_MAX = 200; // Longer than any real file name; keeps the field s
 const REFERENCES_MAX = 30; // More than any mail client uses.
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
 
-export interface MessageHead {
+export interface HeaderFields {
   /** The partner. */
   readonly from: string;
   readonly to: readonly string[];
@@ -41,7 +41,7 @@ export class MessageBuilder {
   }
 
   /** The header and the text part. The gateway adds the Message-ID, with which it detects duplicate submissions. */
-  begin(head: MessageHead, message: string): Uint8Array {
+  begin(head: HeaderFields, message: string): Uint8Array {
     const { from, to, cc, subject, quoted, atMs } = head;
     const [inReplyTo = ''] = idsIn(head.inReplyTo);
     // RFC 5322 §3.6.4: the original's references, then its own id.

@@ -12,7 +12,7 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { ComposeLimits, UploadProblem } from './compose-form.ts';
-import { MessageBuilder, type MessageHead } from './message-builder.ts';
+import { type HeaderFields, MessageBuilder } from './message-builder.ts';
 
 const HEADER_BYTES_MAX = 64 * 1024; // The sealed file's header holds only a few addresses and facts.
 
@@ -62,7 +62,7 @@ export interface UploadOptions {
   readonly limits: ComposeLimits;
   readonly formToken: string;
   /** Builds the message header from the other form fields, or returns why it cannot be sent. */
-  readonly head: (fields: URLSearchParams) => MessageHead | UploadProblem;
+  readonly head: (fields: URLSearchParams) => HeaderFields | UploadProblem;
   /** Requires all fields to precede the files, as browsers send them. */
   readonly fieldsFirst?: boolean;
   readonly forwarded?: readonly ForwardedFile[];

@@ -1,7 +1,7 @@
 /** The page for choosing a password, after an invitation or to change the current one. */
 
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
-import { alertBox, type Frame, page, tokenField } from './frame.ts';
+import { alertBox, type PageContext, page, tokenField } from './frame.ts';
 import { type Html, html } from './html.ts';
 import { pageTexts } from './texts.ts';
 
@@ -13,13 +13,13 @@ export interface PasswordForm {
 }
 
 export function choosePasswordPage(
-  frame: Frame,
+  pageContext: PageContext,
   { title, lead, button, before }: { title: string; lead: string; button: string; before?: Html },
   form: PasswordForm,
 ): string {
-  const t = pageTexts(frame.language);
+  const t = pageTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     title,
     html`${form.problem === null ? null : alertBox(t(`common.passwordProblems.${form.problem}`))}
 <p>${lead}</p>

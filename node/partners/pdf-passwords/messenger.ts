@@ -21,14 +21,16 @@ export interface MessengerOrder {
   readonly language: Language;
 }
 
-export type HandOver = { readonly kind: 'done' } | { readonly kind: 'failed'; readonly detail: string };
+export type MessengerResult =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'failed'; readonly detail: string };
 
-export async function handOver(
+export async function postToMessenger(
   ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signMessengerOrder'> },
   url: string,
   request: MessengerOrder,
   nowMs: number,
-): Promise<HandOver> {
+): Promise<MessengerResult> {
   const { order, ...rest } = request;
   const body = Buffer.from(JSON.stringify({ v: 1, order, ...rest }), 'utf8');
   const timestamp = String(Math.floor(nowMs / 1000));

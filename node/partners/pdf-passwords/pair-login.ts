@@ -34,7 +34,7 @@ function streamOf(address: string): string {
  * When the address's lockout ends for this account, or 0 if it is not locked. An account that was unlocked after the
  * address's last failure is exempt, though its own lockout still applies.
  */
-export async function addressLockedUntil(
+export async function ipLockedUntil(
   ledger: Ledger,
   address: string,
   pair: PairName,
@@ -47,7 +47,7 @@ export async function addressLockedUntil(
   return unlockedAt >= last ? 0 : lockedUntil;
 }
 
-export async function recordAddress(
+export async function recordIpAttempt(
   ledger: Ledger,
   address: string,
   outcome: 'wrong' | 'right',

@@ -74,14 +74,14 @@ export async function ensurePassword(
   meta: CommandMeta,
 ): Promise<EnsureResult> {
   const { form, bits } = policy;
-  const sealing: Sealing = {
+  const change: PasswordChange = {
     type: 'MakePdfPassword',
     origin: 'made',
     spoolId,
     seal: (subject, eventRef) => ports.keys.makePdfPassword({ form, bits, subject, eventRef }),
     isDone: (state) => currentPassword(state, meta.atMs) !== null,
   };
-  const { state, refusal } = await record(ports, policy, pair, sealing, meta);
+  const { state, refusal } = await recordPassword(ports, policy, pair, change, meta);
   const password = currentPassword(state, meta.atMs);
   if (password) return { kind: 'done', stream: pdfPairStream(pair.sender, pair.recipient), password };
   return { kind: 'refused', refusal: refusal ?? 'no-password' };
@@ -106,7 +106,7 @@ export async function setPassword(
   const problem = validateChosenPassword(password, rules, addresses);
   if (problem) return { kind: 'refused', refusal: problem };
   if (await isGuessable(password, addresses)) return { kind: 'refused', refusal: 'too-simple' };
-  const sealing: Sealing = {
+  const change: PasswordChange = {
     type: 'SetPdfPassword',
     origin,
     spoolId,
@@ -115,11 +115,11 @@ export async function setPassword(
       appended ||
       (spoolId !== '' && state.passwords.some((p) => p.spoolId === spoolId && p.origin === origin)),
   };
-  const { refusal } = await record(ports, policy, pair, sealing, meta);
+  const { refusal } = await recordPassword(ports, policy, pair, change, meta);
   return refusal ? { kind: 'refused', refusal } : { kind: 'done' };
 }
 
-interface Sealing {
+interface PasswordChange {
   readonly type: 'MakePdfPassword' | 'SetPdfPassword';
   readonly origin: PdfPasswordOrigin;
   readonly spoolId: string;
@@ -128,11 +128,11 @@ interface Sealing {
 }
 
 /** Retries on the latest state of the stream until the command is done or refused. */
-async function record(
+async function recordPassword(
   ports: PairPorts,
   policy: PdfPolicy,
   pair: PairName,
-  { type, origin, spoolId, seal, isDone }: Sealing,
+  { type, origin, spoolId, seal, isDone }: PasswordChange,
   meta: CommandMeta,
 ): Promise<{ state: PdfPair; refusal: PdfPairRefusal | null }> {
   const sender = addressKey(pair.sender);
@@ -153,9 +153,9 @@ async function record(
     if (decision.kind === 'refused') return { state, refusal: decision.refusal };
     // The same request may recur after its password was voided, and then needs a new event id.
     const batchMeta = stepOf(meta, stored.length);
-    const drafts = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
+    const newEvents = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
     try {
-      await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
+      await appendWithRetry(ports.ledger, newEvents, { stream, version: stored.length });
       appended = true;
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;

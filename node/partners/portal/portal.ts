@@ -1,7 +1,7 @@
 /** The dependencies and helpers that the portal's routes share. */
 
 import type { FastifyRequest } from 'fastify';
-import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -22,7 +22,7 @@ export interface Portal extends PortalDeps {
 }
 
 /** The frame of a page without an organisation's branding. */
-export function plainFrame(portal: Portal, request: FastifyRequest): Frame {
+export function unbrandedPageContext(portal: Portal, request: FastifyRequest): PageContext {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
   return { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };
 }

@@ -2,7 +2,7 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
-import type { Frame } from '#node/partners/page-kit/frame.ts';
+import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import type { LinkState, SignInResult } from '#node/partners/portal/backend/port.ts';
 import { sendError, sendPage } from '../page-kit/http.ts';
@@ -13,14 +13,14 @@ import {
   type SignInError,
   signInPage,
 } from './pages/sign-in-pages.ts';
-import { fieldsOf, type Portal, plainFrame } from './portal.ts';
+import { fieldsOf, type Portal, unbrandedPageContext } from './portal.ts';
 
 type LinkRoute = { Params: { link: string } };
 type ValidLink = Extract<LinkState, { kind: 'reply' | 'invitation' }>;
 
 interface OpenedLink {
   readonly link: ValidLink;
-  readonly frame: Frame;
+  readonly frame: PageContext;
 }
 
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
@@ -49,7 +49,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       const returnPath = `${kind === 'reply' ? 'answer' : 'register'}/${request.params.link}`;
       return { link: linkState, frame: { language, branding: linkState.branding, root: '../', returnPath } };
     }
-    const frame = plainFrame(portal, request);
+    const frame = unbrandedPageContext(portal, request);
     if (linkState.kind === 'expired') {
       const language = cookies.languageOf(request) ?? linkState.language;
       sendPage(reply, 410, outcomePage({ ...frame, branding: linkState.branding, language }, 'expired'));
@@ -92,7 +92,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   app.post('/code', async (request, reply) => {
     const fields = fieldsOf(request);
     const pending = fields.get('pending') ?? '';
-    const frame = plainFrame(portal, request);
+    const frame = unbrandedPageContext(portal, request);
     const showForm = (status: number, problem: SignInError): FastifyReply =>
       sendPage(reply, status, codePage(frame, pending, problem));
     if (!TOKEN.test(pending)) return sendPage(reply, 404, outcomePage(frame, 'unknown'));

@@ -3,7 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { replySubject } from '#domain/mail/reply-subject.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
-import type { Frame } from '#node/partners/page-kit/frame.ts';
+import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
 import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
@@ -13,7 +13,7 @@ import { sendPage } from '../page-kit/http.ts';
 import { MESSAGE_KEY } from './cookies.ts';
 import { changePage, earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-pages.ts';
 import { outcomePage } from './pages/sign-in-pages.ts';
-import { fieldsOf, type Portal, plainFrame } from './portal.ts';
+import { fieldsOf, type Portal, unbrandedPageContext } from './portal.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 const UPLOADS_MAX = 40; // Concurrent uploads, each using 1 MB of memory. Further ones are asked to try again.
@@ -23,7 +23,7 @@ type MessageRequest = FastifyRequest<{ Params: { letter?: string } }>;
 
 interface Authenticated {
   readonly view: ValidView;
-  readonly frame: Frame;
+  readonly frame: PageContext;
 }
 
 export function serveReplies(app: FastifyInstance, portal: Portal): void {
@@ -50,7 +50,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       const here = `letter/${view.messageKey}/${returnPath}`;
       return { view, frame: { language, branding: view.branding, root, returnPath: here } };
     }
-    const frame = plainFrame(portal, request);
+    const frame = unbrandedPageContext(portal, request);
     const message = await kept();
     if (view.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable', message));
     else {
@@ -93,7 +93,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       const { problem, message } = uploaded;
       // The text was written for another recipient, so never show it in this one's form.
       if (problem === 'otherLetter')
-        sendPage(reply, 422, outcomePage(plainFrame(portal, request), problem, message));
+        sendPage(reply, 422, outcomePage(unbrandedPageContext(portal, request), problem, message));
       else sendPage(reply, 422, form(auth, message, problem));
       return;
     }
@@ -125,7 +125,11 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       if (uploads >= UPLOADS_MAX) {
         const message = await readMessage(request);
-        return sendPage(reply, 503, outcomePage(plainFrame(portal, request), 'unavailable', message));
+        return sendPage(
+          reply,
+          503,
+          outcomePage(unbrandedPageContext(portal, request), 'unavailable', message),
+        );
       }
       uploads += 1;
       try {

@@ -13,7 +13,7 @@ import { BROWSER_CONNECTIONS, createPublicApp, serveAssets, UPLOAD_TIMEOUT_MS } 
 import { acceptForms, rejectCrossSitePosts, sendError, sendPage } from '../page-kit/http.ts';
 import { cookies } from './cookies.ts';
 import { outcomePage } from './pages/sign-in-pages.ts';
-import { type Portal, type PortalDeps, plainFrame } from './portal.ts';
+import { type Portal, type PortalDeps, unbrandedPageContext } from './portal.ts';
 import { serveLinks } from './serve-links.ts';
 import { serveReplies } from './serve-replies.ts';
 
@@ -47,7 +47,7 @@ export async function startPortalServer(
   serveReplies(app, portal);
 
   app.setNotFoundHandler((request, reply) =>
-    sendPage(reply, 404, outcomePage(plainFrame(portal, request), 'unknown')),
+    sendPage(reply, 404, outcomePage(unbrandedPageContext(portal, request), 'unknown')),
   );
   const url = await app.listen({ host: address, port });
   return {

@@ -33,7 +33,7 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
 /** A server must learn of a closed account even after an outage longer than the usual queue lifetime. */
 const RECORD_LIFETIME_MS = 90 * 86_400_000;
 
-interface Sending {
+interface QueueOptions {
   readonly servers: readonly string[];
   readonly node: string;
   readonly nowMs: number;
@@ -46,15 +46,15 @@ export const queueMailboxRecord = (
   layout: Layout,
   account: Pick<WebmailAccount, 'address'>,
   record: MailboxRecord,
-  sending: Sending,
-): Promise<void> => queueForMailbox(layout, account, () => ({ v: 1, record, item: null }), sending);
+  options: QueueOptions,
+): Promise<void> => queueForMailbox(layout, account, () => ({ v: 1, record, item: null }), options);
 
 /** Like `queueMailboxRecord`, for any kind of delivery to the mailbox. */
 export async function queueForMailbox(
   layout: Layout,
   { address }: Pick<WebmailAccount, 'address'>,
   deliveryFor: (server: string) => Delivery,
-  { servers, node, nowMs, followedBy }: Sending,
+  { servers, node, nowMs, followedBy }: QueueOptions,
 ): Promise<void> {
   const headerBytes = Buffer.from(`To: <${address}>\r\n\r\n`);
   const queue = queueWriter(layout);

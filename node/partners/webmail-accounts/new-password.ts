@@ -41,7 +41,7 @@ export function openAccount(
   meta: CommandMeta,
 ): Promise<WebmailAccount> {
   const stream = webmailAccountStream(address);
-  return record(ledger, stream, meta, 'again', async (account, version) => {
+  return appendCommands(ledger, stream, meta, 'again', async (account, version) => {
     if (account.status === 'open') return null;
     const eventRef = { stream, version, kind: ACCOUNT_OPENED };
     const created = await keys.openWebmailAccount({ address, form, bits, eventRef });
@@ -79,7 +79,7 @@ export async function resetPassword(
   const stream = webmailAccountStream(address);
   const { reopen, ...rest } = options;
   let refusal: 'unknown' | 'already-open' | null = null;
-  const account = await record(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
+  const account = await appendCommands(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
     if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
     else if (status === 'open' && reopen) refusal = 'already-open';
     if (refusal !== null) return null;
@@ -101,7 +101,7 @@ export async function resetPassword(
  * Appends commands until `commandFor` returns null for the latest state, or a `once` request has been recorded, and
  * returns that state. An `again` request can open another account if the first was closed in the meantime.
  */
-async function record(
+async function appendCommands(
   ledger: AccountPorts['ledger'],
   stream: string,
   meta: CommandMeta,
@@ -118,11 +118,11 @@ async function record(
     if (command === null) return state;
     const decision = webmailAccountDecider.decide(command, state);
     if (decision.kind === 'refused') throw new Error(`${stream}: ${decision.refusal}`);
-    const drafts = decision.events.map((event, i) =>
+    const newEvents = decision.events.map((event, i) =>
       draftOf(webmailAccountDecider, stream, event, eventMeta, i),
     );
     try {
-      await appendWithRetry(ledger, drafts, { stream, version: stored.length });
+      await appendWithRetry(ledger, newEvents, { stream, version: stored.length });
     } catch (error) {
       if (errorCode(error) !== 'version-conflict') throw error;
     }

@@ -3,7 +3,7 @@
  * any plaintext.
  */
 
-import { neverRead } from './note-writer.ts';
+import { expiredUnreadNote } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
 import type { Session, SessionDeps } from './session-state.ts';
 import { isRecalled, isUnread } from './store/mailbox-rows.ts';
@@ -34,8 +34,8 @@ export function mailboxCalls(
     if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
   }
 
-  const notifyPasswordChosen = (series: number, atMs: number): void =>
-    writeNote({ note: 'password-chosen', mailbox, atMs, series });
+  const notifyPasswordChosen = (passwordVersion: number, atMs: number): void =>
+    writeNote({ note: 'password-chosen', mailbox, atMs, series: passwordVersion });
 
   const endOthers = (): void => {
     for (const one of sessions.values())
@@ -78,8 +78,8 @@ export function mailboxCalls(
       const atMs = timestampAfter((await store.mailbox(mailbox))?.chosen?.atMs);
       session.chosenAtMs = atMs;
       await store.choose(mailbox, lock, atMs);
-      const series = (await store.mailbox(mailbox))?.record.series;
-      if (series !== undefined) notifyPasswordChosen(series, atMs);
+      const passwordVersion = (await store.mailbox(mailbox))?.record.series;
+      if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
       endOthers();
     },
     async opened({ about }) {
@@ -116,7 +116,7 @@ export function mailboxCalls(
       writeNote({ note: 'closed', mailbox, atMs });
       await updateOwner({ closedSeries: row.record.series, signIns: [] });
       for (const item of await store.items(mailbox)) {
-        if (isUnread(item)) writeNote(neverRead(mailbox, item, atMs));
+        if (isUnread(item)) writeNote(expiredUnreadNote(mailbox, item, atMs));
         await store.mergeItem(mailbox, { ...item, goneAtMs: atMs });
       }
       endOthers();

@@ -12,7 +12,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { neverRead, type WriteNote } from './note-writer.ts';
+import { expiredUnreadNote, type WriteNote } from './note-writer.ts';
 import {
   type ItemRow,
   isClosedByOwner,
@@ -84,7 +84,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
     for (const item of await store.items(mailbox)) track(mailbox, item, nowMs);
   }
 
-  async function follow(nowMs: number): Promise<void> {
+  async function readChanges(nowMs: number): Promise<void> {
     if (nowMs > knownUntilMs - DAY_MS) {
       lastChange = 0;
       knownUntilMs = nowMs + LOOKAHEAD_MS;
@@ -106,8 +106,8 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
     // The reader already has the message as a PDF, so no notes are written.
     const notify: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
     const rows = await store.items(mailbox);
-    const mark = async (targets: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
-      for (const row of targets) await store.mergeItem(mailbox, { ...row, ...marks });
+    const updateRows = async (targets: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> => {
+      for (const row of targets) await store.mergeItem(mailbox, { ...row, ...timestamps });
     };
     const noteOn = ({ name, about }: ItemRow) => ({
       mailbox,
@@ -115,16 +115,19 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       atMs: nowMs,
       ...(about && { about }),
     });
-    const cameAt = ({ name }: ItemRow): number => messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
-    const expired = rows.filter((row) => expiryOf(row) <= nowMs || closedAt(mailbox, cameAt(row)) <= nowMs);
-    for (const row of expired) if (isUnread(row)) notify(neverRead(mailbox, row, nowMs));
-    await mark(expired, { goneAtMs: nowMs });
+    const arrivedAt = ({ name }: ItemRow): number =>
+      messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
+    const expired = rows.filter(
+      (row) => expiryOf(row) <= nowMs || closedAt(mailbox, arrivedAt(row)) <= nowMs,
+    );
+    for (const row of expired) if (isUnread(row)) notify(expiredUnreadNote(mailbox, row, nowMs));
+    await updateRows(expired, { goneAtMs: nowMs });
     const unread = rows.filter((row) => isUnread(row) && !expired.includes(row));
 
     const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
-      notify({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(cameAt)) });
-      await mark(waiting, { waitingToldAtMs: nowMs }); // legacy name
+      notify({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivedAt)) });
+      await updateRows(waiting, { waitingToldAtMs: nowMs }); // legacy name
     }
 
     const [first] = unread.filter((row) => warningAt(row) <= nowMs).sort((a, b) => expiryOf(a) - expiryOf(b));
@@ -133,7 +136,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       const warned = unread.filter(
         (row) => row.endingToldAtMs === undefined && warningAt(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
       );
-      await mark(warned, { endingToldAtMs: nowMs }); // legacy name
+      await updateRows(warned, { endingToldAtMs: nowMs }); // legacy name
     }
   }
 
@@ -146,7 +149,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
 
   return {
     async tick(nowMs) {
-      await follow(nowMs);
+      await readChanges(nowMs);
       if (nowMs < nextMs) return;
       const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
       const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
@@ -158,7 +161,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
               expireRecalled(mailbox, key, nowMs),
         ),
       ]);
-      await follow(nowMs);
+      await readChanges(nowMs);
       nextMs = NEVER;
       for (const { dueAtMs } of messages.values()) nextMs = Math.min(nextMs, dueAtMs);
     },

@@ -12,7 +12,7 @@ import type { Outbox } from './store/outbox.ts';
 export type WriteNote = (note: Note) => void;
 
 /** The note for a message that is deleted unread, since its sender believes that it arrived. */
-export const neverRead = (mailbox: string, { name, about }: ItemRow, atMs: number): Note => ({
+export const expiredUnreadNote = (mailbox: string, { name, about }: ItemRow, atMs: number): Note => ({
   ...{ note: 'ended', mailbox, item: name, atMs },
   ...(about && { about }),
 });
@@ -24,8 +24,8 @@ export function noteWriter(folder: string, outbox: Outbox, shared: () => SharedS
     if (key === undefined) return; // Without a gateway there are no mailboxes.
     const header: NoteHeader = { v: 1, told: note }; // legacy name
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
-    const draft = join(folder, randomBytes(16).toString('hex'));
-    writeSynced(draft, sealed);
-    outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, draft);
+    const tempFile = join(folder, randomBytes(16).toString('hex'));
+    writeSynced(tempFile, sealed);
+    outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, tempFile);
   };
 }

@@ -10,13 +10,15 @@ export function messageRecaller(
 ): RecallMessage {
   return async (mailbox, { name, server }) => {
     const atMs = Date.now();
-    const mark = { recalledAtMs: atMs };
+    const recalled = { recalledAtMs: atMs };
     let row = await store.changeItem(mailbox, name, (current) =>
-      current.readAtMs === undefined && current.goneAtMs === undefined ? { ...mark, ...current } : current,
+      current.readAtMs === undefined && current.goneAtMs === undefined
+        ? { ...recalled, ...current }
+        : current,
     );
     if (row === null) {
       // The message has not arrived yet; this tombstone discards it when it does.
-      row = { name, version: 1, atMs, expiresAtMs: null, sizeBytes: 0, ...mark, goneAtMs: atMs };
+      row = { name, version: 1, atMs, expiresAtMs: null, sizeBytes: 0, ...recalled, goneAtMs: atMs };
       await store.mergeItem(mailbox, row);
     }
     const found: RecallFinding =

@@ -46,13 +46,14 @@ export function startSessions(deps: SessionDeps): Sessions {
   // Keep the folder itself, which root may have created for this process.
   for (const name of readdirSync(layout.webmailSessions))
     rmSync(join(layout.webmailSessions, name), { recursive: true, force: true });
-  const startSpare = (): SessionChild => startSessionChild(context);
-  let spare = startSpare();
+  const prestart = (): SessionChild => startSessionChild(context);
+  let prestarted = prestart();
 
   /** A spare that died while waiting is replaced. */
-  function takeSpare(): SessionChild {
-    const taken = spare.child.exitCode === null && spare.child.signalCode === null ? spare : startSpare();
-    spare = startSpare();
+  function takePrestarted(): SessionChild {
+    const taken =
+      prestarted.child.exitCode === null && prestarted.child.signalCode === null ? prestarted : prestart();
+    prestarted = prestart();
     return taken;
   }
 
@@ -95,7 +96,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       if (waitMs > 0) return { kind: 'wait', waitMs };
       const row = await store.mailbox(mailbox);
       const isClosed = row !== null && (row.record.isClosed || isClosedByOwner(row));
-      const { id, child, socket, written, begin } = takeSpare();
+      const { id, child, socket, written, begin } = takePrestarted();
       const key = randomBytes(32).toString('base64url');
       const begun: SessionHandle = { kind: 'begun', id, socket, key };
       const session: Session = {
@@ -146,8 +147,8 @@ export function startSessions(deps: SessionDeps): Sessions {
       previous?.process.kill();
       session.browser = browser;
       if (session.state === 'checking') session.state = 'entered';
-      const own = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
-      for (const { process } of own.slice(0, -PER_MAILBOX_MAX)) process.kill();
+      const mailboxSessions = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
+      for (const { process } of mailboxSessions.slice(0, -PER_MAILBOX_MAX)) process.kill();
     },
     language({ id, language }) {
       const { mailbox } = sessions.get(id) ?? {};
@@ -159,7 +160,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     stop() {
       stopping = true;
       clearInterval(timer);
-      spare.child.kill();
+      prestarted.child.kill();
       for (const { process } of sessions.values()) process.kill();
     },
   };

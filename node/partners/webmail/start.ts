@@ -16,7 +16,7 @@ import { superviseFrontEnd } from './front-end-supervisor.ts';
 import { startLinkServer } from './link/link-server.ts';
 import { newToken, openPairing, ownIdentity } from './link/pairing.ts';
 import { startMessageTimers } from './message-timers.ts';
-import { neverRead, noteWriter } from './note-writer.ts';
+import { expiredUnreadNote, noteWriter } from './note-writer.ts';
 import { gatewayTime } from './protocol/gateway-time.ts';
 import { type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
 import { messageRecaller } from './recall.ts';
@@ -44,16 +44,18 @@ export const start: StartProcess = async (processContext) => {
   const pairing = openPairing(folder, Date.now);
   const identity = await ownIdentity(folder, settings.hostname, Date.now());
   const sharedPath = join(folder, 'settings.json');
-  const known = readTextIfExists(sharedPath);
-  let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
+  const savedSettings = readTextIfExists(sharedPath);
+  let shared: SharedSettings | null = savedSettings
+    ? sharedSettingsSchema.parse(JSON.parse(savedSettings))
+    : null;
   const scratch = join(folder, 'incoming');
   const writeNote = noteWriter(scratch, outbox, () => shared);
-  store.onUnreadable = (mailbox, message) => writeNote(neverRead(mailbox, message, Date.now()));
+  store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
   const time = gatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
   const sweep = startSweep({ store, nowMs: time.now, keepMs, log });
   const certificate = await listenerCertificate(context, 'webmail');
-  let current = certificate.first;
+  let currentCertificate = certificate.first;
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
   let gatewayAtMs = Number.NEGATIVE_INFINITY;
   const list: typeof outbox.list = () => {
@@ -61,7 +63,8 @@ export const start: StartProcess = async (processContext) => {
     return outbox.list();
   };
   const link = await startLinkServer({
-    pageEndsAtMs: () => current && new X509Certificate(current.cert).validToDate.getTime(),
+    pageEndsAtMs: () =>
+      currentCertificate && new X509Certificate(currentCertificate.cert).validToDate.getTime(),
     ...{ identity, pairing, store, failed, outbox: { ...outbox, list }, sweep, log, time },
     ...{ freeBytesMin: webmail.freeBytesMin, recall: messageRecaller(store, writeNote) },
     address: webmail.linkAddress,
@@ -85,7 +88,10 @@ export const start: StartProcess = async (processContext) => {
       start: () => ({
         address: webmail.address,
         port: webmail.port,
-        certificate: current && { cert: current.cert.toString(), key: current.key.toString() },
+        certificate: currentCertificate && {
+          cert: currentCertificate.cert.toString(),
+          key: currentCertificate.key.toString(),
+        },
         behindTls: webmail.behindTls,
         trustedProxies: webmail.trustedProxies,
       }),
@@ -98,7 +104,7 @@ export const start: StartProcess = async (processContext) => {
     sessions.isQuiet,
   );
   certificate.onNew((renewed) => {
-    current = renewed;
+    currentCertificate = renewed;
     frontEnd.renew();
   });
 

@@ -29,14 +29,14 @@ export function folderStore(folder: string): BackupStore {
   return {
     async put(name, content) {
       // One temporary name per gateway, so the next backup overwrites whatever a crash left behind.
-      const draft = join(folder, `.${readBackupName(name)?.node}.part`);
+      const partialFile = join(folder, `.${readBackupName(name)?.node}.part`);
       try {
-        await rm(draft, { force: true });
-        await pipeline(content, createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true }));
-        await rename(draft, join(folder, name));
+        await rm(partialFile, { force: true });
+        await pipeline(content, createWriteStream(partialFile, { flags: 'wx', mode: 0o600, flush: true }));
+        await rename(partialFile, join(folder, name));
         syncFolder(folder);
       } catch (error) {
-        await rm(draft, { force: true }).catch(() => {});
+        await rm(partialFile, { force: true }).catch(() => {});
         fail(error as Error);
       }
     },

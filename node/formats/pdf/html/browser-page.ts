@@ -86,15 +86,15 @@ class PageWriter {
       this.isCut = true;
       return;
     }
-    if (tag === 'img' && this.#addressOf(attributes.src ?? '') === null) {
-      this.#missing(attributes.alt);
+    if (tag === 'img' && this.#imageUrl(attributes.src ?? '') === null) {
+      this.#writeImagePlaceholder(attributes.alt);
       return;
     }
     this.#inStyle = tag === 'style';
     if (tag === 'a' && attributes.href !== undefined) this.#link = { href: attributes.href, words: '' };
     const all = tag === 'img' ? { ...attributes, style: pictureStyle(attributes) } : attributes;
-    const kept = Object.entries(all).flatMap(([key, value]) => this.#attribute(key, value));
-    this.out.push(`<${tag}${kept.join('')}>`);
+    const safeAttributes = Object.entries(all).flatMap(([key, value]) => this.#attribute(key, value));
+    this.out.push(`<${tag}${safeAttributes.join('')}>`);
   }
 
   text(text: string): void {
@@ -102,13 +102,13 @@ class PageWriter {
     const remaining = TEXT_CHARS_MAX - this.#chars;
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
-    const kept = text.slice(0, remaining).toWellFormed();
-    if (this.#link !== null && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += kept;
+    const truncated = text.slice(0, remaining).toWellFormed();
+    if (this.#link !== null && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += truncated;
     // `</` would end the style element, and we control the page layout.
     this.out.push(
       this.#inStyle
-        ? kept.replace(/<\/|<!--|-->/g, ' ').replace(/@page\b/gi, '@x')
-        : escaped(withoutSymbolFont(kept, this.#fonts.at(-1) ?? null)),
+        ? truncated.replace(/<\/|<!--|-->/g, ' ').replace(/@page\b/gi, '@x')
+        : escaped(withoutSymbolFont(truncated, this.#fonts.at(-1) ?? null)),
     );
   }
 
@@ -117,23 +117,23 @@ class PageWriter {
     if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
     else if (this.#dropped === 0 && !UNWRAPPED.has(tag) && !VOID.has(tag) && ATTRIBUTE_NAME.test(tag)) {
       if (tag === 'style') this.#inStyle = false;
-      if (tag === 'a') this.#note();
+      if (tag === 'a') this.#writeLinkNumber();
       this.out.push(`</${tag}>`);
     }
   }
 
-  #addressOf(source: string): string | null {
+  #imageUrl(source: string): string | null {
     return /^\s*data:image\//i.test(source) ? source.trim() : this.#ports.picture(source.trim());
   }
 
   /** An image without alternative text is a tracking pixel or decoration. */
-  #missing(alt = ''): void {
-    const words = alt.replace(/\s+/g, ' ').trim();
-    if (words !== '')
-      this.out.push(`<i>[<bdi>${escaped(words)}</bdi>: ${escaped(this.#ports.pictureNotShown)}]</i>`);
+  #writeImagePlaceholder(alt = ''): void {
+    const altText = alt.replace(/\s+/g, ' ').trim();
+    if (altText !== '')
+      this.out.push(`<i>[<bdi>${escaped(altText)}</bdi>: ${escaped(this.#ports.pictureNotShown)}]</i>`);
   }
 
-  #note(): void {
+  #writeLinkNumber(): void {
     const number = this.#link === null ? null : this.#ports.links.noteFor(this.#link.href, this.#link.words);
     this.#link = null;
     if (number !== null) this.out.push(`<sup style="font-size:.65em;line-height:0">[${number}]</sup>`);
@@ -145,7 +145,7 @@ class PageWriter {
     if (key === 'href') return [' data-link=""'];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
     if (key !== 'src' && key !== 'background') return [` ${key}="${escaped(value)}"`];
-    const address = this.#addressOf(value);
+    const address = this.#imageUrl(value);
     return address === null ? [] : [` ${key}="${escaped(address)}"`];
   }
 }

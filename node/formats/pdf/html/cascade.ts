@@ -13,7 +13,7 @@ import type { HtmlElement } from './html-tree.ts';
 import { symbolFontOf } from './symbol-fonts.ts';
 
 const BORDER_STYLE = /^border(?:-\w+)?-style$/;
-const BACKGROUND_ENDS = /^(?:div|p|table|td|th|li|blockquote|pre|h[1-6])$/;
+const RESETS_BACKGROUND = /^(?:div|p|table|td|th|li|blockquote|pre|h[1-6])$/;
 const SIZE_MIN = 7.5;
 /** Smaller text is meant to be hidden, like the preheader of a newsletter. */
 const SIZE_HIDDEN_MAX = 1.5;
@@ -59,7 +59,7 @@ class StyleBuilder {
     this.#style = { ...parent, ...NOT_INHERITED };
     // HTML Standard §15.3.10: a table does not inherit text alignment.
     if (tag === 'table') this.#style.align = 'start';
-    this.#text = BACKGROUND_ENDS.test(tag) ? { ...parent.text, background: null } : { ...parent.text };
+    this.#text = RESETS_BACKGROUND.test(tag) ? { ...parent.text, background: null } : { ...parent.text };
     this.#parentSize = parent.text.sizePt;
   }
 

@@ -86,17 +86,23 @@ function imageSize(
 ): Size | null {
   const em = style.text.sizePt;
   const given = style.width ?? (attributes.width === undefined ? null : cssWidth(attributes.width, em));
-  const wide =
+  const specifiedWidth =
     given === null ? null : 'points' in given ? given.points : (given.percent / 100) * available.width;
-  const tall = attributes.height === undefined ? null : cssWidth(attributes.height, em);
-  const height = tall !== null && 'points' in tall ? tall.points : null;
-  if ((wide !== null && wide < VISIBLE_SIZE_MIN) || (height !== null && height < VISIBLE_SIZE_MIN))
+  const specifiedHeight = attributes.height === undefined ? null : cssWidth(attributes.height, em);
+  const height = specifiedHeight !== null && 'points' in specifiedHeight ? specifiedHeight.points : null;
+  if (
+    (specifiedWidth !== null && specifiedWidth < VISIBLE_SIZE_MIN) ||
+    (height !== null && height < VISIBLE_SIZE_MIN)
+  )
     return null;
-  if (image === null) return { width: wide ?? em, height: height ?? em };
+  if (image === null) return { width: specifiedWidth ?? em, height: height ?? em };
   const ratio = image.height / image.width;
   let size: Size;
-  if (wide !== null)
-    size = { width: wide, height: height !== null && style.width === null ? height : wide * ratio };
+  if (specifiedWidth !== null)
+    size = {
+      width: specifiedWidth,
+      height: height !== null && style.width === null ? height : specifiedWidth * ratio,
+    };
   else if (height !== null) size = { width: height / ratio, height };
   else size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
   const scale = Math.min(1, available.width / size.width, available.height / size.height);
@@ -217,11 +223,11 @@ class HtmlWalk {
 
   /** Pads the text of an element that is styled as a button, so that it is centred on its background. */
   #button(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
-    const beside = { ...style, text: { ...style.text, underline: false } };
+    const paddingStyle = { ...style, text: { ...style.text, underline: false } };
     const isButton = style.background !== null && (style.padding.left ?? 0) >= BUTTON_PADDING_MIN;
-    if (isButton) line.text(BUTTON_PADDING, beside);
+    if (isButton) line.text(BUTTON_PADDING, paddingStyle);
     walk(element, style);
-    if (isButton) line.text(BUTTON_PADDING, beside);
+    if (isButton) line.text(BUTTON_PADDING, paddingStyle);
   }
 
   #picture({ attributes }: HtmlElement, style: ComputedStyle, line: InlineCollector): void {

@@ -112,9 +112,9 @@ class TreeBuilder {
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     const children = this.#open.at(-1)!.children;
-    const kept = text.slice(0, remaining).toWellFormed();
-    if (typeof children.at(-1) === 'string') children[children.length - 1] += kept;
-    else children.push(kept);
+    const truncated = text.slice(0, remaining).toWellFormed();
+    if (typeof children.at(-1) === 'string') children[children.length - 1] += truncated;
+    else children.push(truncated);
   }
 
   close(tag: string): void {

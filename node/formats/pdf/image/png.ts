@@ -202,12 +202,12 @@ function pixelsOf(raw: Buffer, head: PngHeader): Uint8Array {
   for (const pass of passesOf(head)) {
     if (pass.width === 0) continue;
     const lineBytes = Math.ceil((pass.width * bits * channels) / 8);
-    let above = new Uint8Array(lineBytes);
+    let previousLine = new Uint8Array(lineBytes);
     for (let row = 0; row < pass.height; row += 1) {
       const line = Uint8Array.from(raw.subarray(at + 1, at + 1 + lineBytes));
-      undoFilter(raw[at]!, line, above, distance);
+      undoFilter(raw[at]!, line, previousLine, distance);
       at += 1 + lineBytes;
-      above = line;
+      previousLine = line;
       const start = (pass.y + row * pass.dy) * width + pass.x;
       for (let column = 0; column < pass.width; column += 1) {
         const to = (start + column * pass.dx) * channels;
@@ -225,15 +225,15 @@ function sampleOf(line: Uint8Array, index: number, bits: number): number {
   return (line[bit >> 3]! >> (8 - bits - (bit & 7))) & ((1 << bits) - 1);
 }
 
-function undoFilter(filter: number, line: Uint8Array, above: Uint8Array, distance: number): void {
+function undoFilter(filter: number, line: Uint8Array, previousLine: Uint8Array, distance: number): void {
   for (let i = 0; i < line.length; i += 1) {
     const left = i >= distance ? line[i - distance]! : 0;
-    const up = above[i]!;
+    const up = previousLine[i]!;
     let add = 0;
     if (filter === 1) add = left;
     else if (filter === 2) add = up;
     else if (filter === 3) add = (left + up) >> 1;
-    else if (filter === 4) add = paeth(left, up, i >= distance ? above[i - distance]! : 0);
+    else if (filter === 4) add = paeth(left, up, i >= distance ? previousLine[i - distance]! : 0);
     line[i] = (line[i]! + add) & 0xff;
   }
 }

@@ -40,7 +40,7 @@ function readJpeg(octets: Buffer): PdfImage | null {
     if (marker === 0xe1 && orientation === 1)
       orientation = exifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
     // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
-    if (marker >= 0xc0 && marker <= 0xc2) return frame(octets, at + 4, isInverted, orientation);
+    if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, at + 4, isInverted, orientation);
     if (
       marker === 0xda ||
       marker === 0xd9 ||
@@ -53,7 +53,12 @@ function readJpeg(octets: Buffer): PdfImage | null {
   return null;
 }
 
-function frame(octets: Buffer, at: number, isInverted: boolean, orientation: Orientation): PdfImage | null {
+function readJpegFrame(
+  octets: Buffer,
+  at: number,
+  isInverted: boolean,
+  orientation: Orientation,
+): PdfImage | null {
   const height = octets.readUInt16BE(at + 1);
   const width = octets.readUInt16BE(at + 3);
   const colour = COLOURS[octets[at + 5] ?? 0];

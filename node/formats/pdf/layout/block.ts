@@ -4,7 +4,7 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { alignedOffset, boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
+import { alignedOffset, boxed, fitted, horizontalInsets, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
 import { type Extent, gapStrip, type LayoutContext, type Strip, shifted } from './strip.ts';
@@ -129,10 +129,10 @@ function paintLine(painter: Painter, node: StructureNode, line: Line, x: number,
       for (const { dx, part } of runs) painter.glyphs(part, x + dx, y + line.baseline);
     });
   }
-  const lined = runs.filter(({ part }) => part.style.underline || part.style.strike);
-  if (lined.length > 0) {
+  const decoratedRuns = runs.filter(({ part }) => part.style.underline || part.style.strike);
+  if (decoratedRuns.length > 0) {
     painter.artifact(() => {
-      for (const { dx, part } of lined) painter.lines(part, x + dx, y + line.baseline);
+      for (const { dx, part } of decoratedRuns) painter.lines(part, x + dx, y + line.baseline);
     });
   }
   for (const { x: dx, part } of line.parts) {
@@ -165,7 +165,7 @@ function boxStrips(box: Box, width: number, parent: StructureNode, context: Cont
   const outer = resolvedWidth(style.width, available) ?? available;
   const left = style.margin.left + alignedOffset(style.place, available - outer);
   const node = box.tag === null ? parent : parent.add(box.tag);
-  const inner = stripsOf(box.children, Math.max(10, outer - innerMargin(style)), node, context);
+  const inner = stripsOf(box.children, Math.max(10, outer - horizontalInsets(style)), node, context);
   return boxed(inner, style, outer, left);
 }
 
@@ -228,11 +228,11 @@ function measure(block: Block, context: Context): Extent {
       return { min: min + block.indent, max: max + block.indent };
     }
     case 'box': {
-      const extra = innerMargin(block.style) + block.style.margin.left + block.style.margin.right;
+      const extra = horizontalInsets(block.style) + block.style.margin.left + block.style.margin.right;
       const { min, max } = measureAll(block.children, context);
       const { width } = block.style;
-      const wanted = width !== null && 'points' in width ? width.points : max;
-      return { min: min + extra, max: Math.max(min, wanted) + extra };
+      const preferredWidth = width !== null && 'points' in width ? width.points : max;
+      return { min: min + extra, max: Math.max(min, preferredWidth) + extra };
     }
     case 'table':
       return measureTable(block, context);

@@ -4,11 +4,11 @@ import type { Painter } from './painter.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';
 
 /** The outer width, or null for automatic. */
-export function resolvedWidth(wanted: Width, available: number): number | null {
-  if (wanted === null) return null;
-  return 'points' in wanted
-    ? Math.min(wanted.points, available)
-    : (Math.min(100, wanted.percent) / 100) * available;
+export function resolvedWidth(specified: Width, available: number): number | null {
+  if (specified === null) return null;
+  return 'points' in specified
+    ? Math.min(specified.points, available)
+    : (Math.min(100, specified.percent) / 100) * available;
 }
 
 /** Where aligned content starts, if `free` is the space that it leaves. */
@@ -24,7 +24,7 @@ const CONTENT_MIN = 40;
  */
 export function fitted(style: BoxStyle, available: number): BoxStyle {
   const { margin, padding, border } = style;
-  if (available - innerMargin(style) - margin.left - margin.right >= CONTENT_MIN) return style;
+  if (available - horizontalInsets(style) - margin.left - margin.right >= CONTENT_MIN) return style;
   return {
     ...style,
     margin: { ...margin, left: 0, right: 0 },
@@ -34,7 +34,7 @@ export function fitted(style: BoxStyle, available: number): BoxStyle {
   };
 }
 
-export const innerMargin = ({ padding, border }: BoxStyle): number =>
+export const horizontalInsets = ({ padding, border }: BoxStyle): number =>
   padding.left + padding.right + (border.left?.width ?? 0) + (border.right?.width ?? 0);
 
 /** Adds background, border and padding. A page may still break between the strips. */
@@ -42,9 +42,13 @@ export function boxed(inner: readonly Strip[], style: BoxStyle, outer: number, l
   const { padding, border, background } = style;
   const isPlain = background === null && !border.top && !border.right && !border.bottom && !border.left;
   const dx = left + padding.left + (border.left?.width ?? 0);
-  const above = padding.top + (border.top?.width ?? 0);
-  const below = padding.bottom + (border.bottom?.width ?? 0);
-  const all = [...(above > 0 ? [gapStrip(above)] : []), ...inner, ...(below > 0 ? [gapStrip(below)] : [])];
+  const topInset = padding.top + (border.top?.width ?? 0);
+  const bottomInset = padding.bottom + (border.bottom?.width ?? 0);
+  const all = [
+    ...(topInset > 0 ? [gapStrip(topInset)] : []),
+    ...inner,
+    ...(bottomInset > 0 ? [gapStrip(bottomInset)] : []),
+  ];
   if (isPlain) return all.map((strip) => shifted(strip, dx, null));
   return all.map((strip, i) => {
     const edges = {
@@ -57,7 +61,7 @@ export function boxed(inner: readonly Strip[], style: BoxStyle, outer: number, l
         if (background !== null) painter.rectangle(x + left, y, outer, height, background);
         painter.border(x + left, y, outer, height, edges);
       });
-    const keepsWithNext = (strip.keepsWithNext ?? false) || (i === 0 && above > 0) || i === all.length - 2;
+    const keepsWithNext = (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === all.length - 2;
     return { ...shifted(strip, dx, under), keepsWithNext: keepsWithNext && i < all.length - 1 };
   });
 }

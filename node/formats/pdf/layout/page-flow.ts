@@ -49,23 +49,24 @@ export class PageFlow {
   /** Returns false if `pagesMax` was reached and the rest was omitted. */
   place(strips: readonly Strip[], pagesMax = Number.POSITIVE_INFINITY): boolean {
     const { margin } = this.#format;
-    const full = contentHeight(this.#format);
+    const pageHeight = contentHeight(this.#format);
     for (let i = 0; i < strips.length; i += 1) {
       const strip = strips[i]!;
-      const limit = margin.top + full + 0.01;
+      const limit = margin.top + pageHeight + 0.01;
       const remaining = limit - this.#y;
-      const fitsSmaller = strip.height > full * PICTURE_SHARE && remaining > strip.height * PICTURE_SCALE_MIN;
+      const fitsSmaller =
+        strip.height > pageHeight * PICTURE_SHARE && remaining > strip.height * PICTURE_SCALE_MIN;
       if (strip.isGap && !strip.keepsWithNext && strip.height > remaining) {
         this.#y = limit; // A gap at the end of a page does not start a new one.
         continue;
       }
-      if (heightWithFollowing(strips, i, full) > remaining && !fitsSmaller) {
+      if (heightWithFollowing(strips, i, pageHeight) > remaining && !fitsSmaller) {
         if (this.painters.length >= pagesMax) return false;
         this.startPage();
       }
       if (strip.isGap && this.#y === margin.top) continue;
       const painter = this.painters.at(-1)!;
-      const available = margin.top + full - this.#y;
+      const available = margin.top + pageHeight - this.#y;
       const factor = strip.height <= available + 0.02 ? 1 : available / strip.height;
       if (factor === 1) strip.paint(painter, margin.left, this.#y);
       else painter.scaled(factor, margin.left, this.#y, () => strip.paint(painter, 0, 0));
@@ -76,11 +77,11 @@ export class PageFlow {
 }
 
 /** The height of a strip plus those that must stay with it, as far as they fit on one page. */
-function heightWithFollowing(strips: readonly Strip[], from: number, full: number): number {
-  let height = Math.min(full, strips[from]!.height);
+function heightWithFollowing(strips: readonly Strip[], from: number, pageHeight: number): number {
+  let height = Math.min(pageHeight, strips[from]!.height);
   for (let i = from; strips[i]!.keepsWithNext && i + 1 < strips.length; i += 1) {
     const together = height + strips[i + 1]!.height;
-    if (together > full / 2) break;
+    if (together > pageHeight / 2) break;
     height = together;
   }
   return height;

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
-import { type DocumentFont, shownGlyphs } from '#node/formats/pdf/text/document-font.ts';
+import { type DocumentFont, showGlyphOperators } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import type { Typeface } from '#node/formats/pdf/text/typeface.ts';
@@ -160,7 +160,7 @@ export class Painter {
     const slant = face.isSlanted ? n(SLANT) : '0';
     this.#out.push(
       `BT ${rgb(style.colour)} rg /${font.resource} ${n(size)} Tf 1 0 ${slant} 1 ${n(x)} ${n(baseline)} Tm`,
-      `${shownGlyphs(run, font, size)} ET`,
+      `${showGlyphOperators(run, font, size)} ET`,
     );
   }
 

@@ -5,7 +5,7 @@
  * bidi-js (UAX #9) runs only if there is a right-to-left character or base direction.
  */
 import bidiModule, { type Bidi } from 'bidi-js';
-import { stretchesOf } from '#node/formats/pdf/text/break-text.ts';
+import { unbreakableRanges } from '#node/formats/pdf/text/break-text.ts';
 import type { Inline, Paragraph, TextStyle } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, shapeText } from '#node/formats/pdf/text/shape-text.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
@@ -66,7 +66,7 @@ export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache)
   let minWidth = 0;
   let lineWidth = 0;
   let maxWidth = 0;
-  for (const { start, textEnd, end, endsLine } of stretchesOf(text)) {
+  for (const { start, textEnd, end, endsLine } of unbreakableRanges(text)) {
     const parts = partsOf(start, textEnd);
     const spaces = partsOf(textEnd, endsLine ? end - 1 : end);
     const word = { parts, width: widthOf(parts), spaces, spacesWidth: widthOf(spaces), endsLine };
@@ -138,26 +138,26 @@ const widthOf = (parts: readonly Part[]): number => parts.reduce((sum, part) => 
 /** Lines at most `width` wide; a word or image that is wider is broken or made smaller. */
 export function fillLines(prepared: PreparedParagraph, width: number, typefaces: TypefaceCache): Line[] {
   const lines: Line[] = [];
-  let open: Part[] = [];
-  let openWidth = 0;
+  let lineParts: Part[] = [];
+  let lineWidth = 0;
   let spaces: Part[] = [];
   let spacesWidth = 0;
   const endLine = () => {
-    lines.push(lineOf(open, prepared));
-    open = [];
-    openWidth = 0;
+    lines.push(lineOf(lineParts, prepared));
+    lineParts = [];
+    lineWidth = 0;
     spaces = [];
     spacesWidth = 0;
   };
   for (const word of prepared.words) {
-    if (open.length > 0 && openWidth + spacesWidth + word.width > width + 0.01) endLine();
+    if (lineParts.length > 0 && lineWidth + spacesWidth + word.width > width + 0.01) endLine();
     let pieces: readonly (readonly Part[])[] = [word.parts];
     if (word.width > width + 0.01) pieces = brokenToFit(word.parts, width, typefaces);
     pieces.forEach((piece, i) => {
       if (i > 0) endLine();
-      open.push(...spaces);
-      openWidth += spacesWidth + widthOf(piece);
-      open.push(...piece);
+      lineParts.push(...spaces);
+      lineWidth += spacesWidth + widthOf(piece);
+      lineParts.push(...piece);
       spaces = [];
       spacesWidth = 0;
     });
@@ -165,7 +165,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
     spacesWidth += word.spacesWidth;
     if (word.endsLine) endLine();
   }
-  if (open.length > 0) lines.push(lineOf(open, prepared));
+  if (lineParts.length > 0) lines.push(lineOf(lineParts, prepared));
   return lines;
 }
 
@@ -217,18 +217,18 @@ function* graphemesThatFit(
 }
 
 function lineOf(parts: readonly Part[], { lineHeight, style, rightToLeft }: PreparedParagraph): Line {
-  let above = 0;
-  let below = 0;
+  let lineAscent = 0;
+  let lineDescent = 0;
   const grow = (size: number, ascent: number, descent: number) => {
     const leading = Math.max(0, size * lineHeight - (ascent + descent)) / 2;
-    above = Math.max(above, ascent + leading);
-    below = Math.max(below, descent + leading);
+    lineAscent = Math.max(lineAscent, ascent + leading);
+    lineDescent = Math.max(lineDescent, descent + leading);
   };
   if (parts.length === 0 && style !== null)
     grow(style.sizePt, style.sizePt * ASCENT, style.sizePt * (1 - ASCENT));
   for (const part of parts) {
     if (part.kind === 'image') {
-      above = Math.max(above, part.height);
+      lineAscent = Math.max(lineAscent, part.height);
       continue;
     }
     const size = part.style.sizePt;
@@ -242,7 +242,7 @@ function lineOf(parts: readonly Part[], { lineHeight, style, rightToLeft }: Prep
     placed.push({ x, part });
     x += part.width;
   }
-  return { parts: placed, width: x, height: above + below, baseline: above };
+  return { parts: placed, width: x, height: lineAscent + lineDescent, baseline: lineAscent };
 }
 
 /** UAX #9 L1 (spaces at the end are not in the line) and L2. */

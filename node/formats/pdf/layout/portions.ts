@@ -17,23 +17,23 @@ type TableRow = Table['rows'][number];
 type ListItem = List['items'][number];
 
 export function* portionsOf(blocks: Iterable<Block>): Generator<Block[]> {
-  let open: Block[] = [];
+  let pending: Block[] = [];
   let chars = 0;
   for (const block of blocks) {
     for (const piece of partsOf(block)) {
-      const more = charsOf(piece);
-      if (chars > 0 && chars + more > PORTION_CHARS) {
+      const addedChars = charsOf(piece);
+      if (chars > 0 && chars + addedChars > PORTION_CHARS) {
         // A gap between two blocks belongs to the second.
-        const lastShown = open.findLastIndex(({ kind }) => kind !== 'gap');
-        yield open.slice(0, lastShown + 1);
-        open = open.slice(lastShown + 1);
+        const lastContentIndex = pending.findLastIndex(({ kind }) => kind !== 'gap');
+        yield pending.slice(0, lastContentIndex + 1);
+        pending = pending.slice(lastContentIndex + 1);
         chars = 0;
       }
-      open.push(piece);
-      chars += more;
+      pending.push(piece);
+      chars += addedChars;
     }
   }
-  if (open.length > 0) yield open;
+  if (pending.length > 0) yield pending;
 }
 
 function* partsOf(block: Block): Generator<Block> {
@@ -48,11 +48,11 @@ function* partsOf(block: Block): Generator<Block> {
 
 /** Splits at line ends, or at a space if there are none. */
 function* partsOfParagraph(paragraph: Paragraph): Generator<Paragraph> {
-  let open: Inline[] = [];
+  let pending: Inline[] = [];
   let chars = 0;
   for (const inline of paragraph.inlines) {
     if (inline.kind !== 'text') {
-      open.push(inline);
+      pending.push(inline);
       continue;
     }
     let rest = inline.text;
@@ -61,32 +61,40 @@ function* partsOfParagraph(paragraph: Paragraph): Generator<Paragraph> {
       const lineEnd = rest.lastIndexOf('\n', room);
       const end = Math.max(lineEnd === -1 ? rest.lastIndexOf(' ', room) : lineEnd, -1) + 1;
       if (end === 0 && chars === 0) break; // A single word of ten pages cannot be split.
-      yield { ...paragraph, inlines: [...open, { ...inline, text: rest.slice(0, end) }] };
-      open = [];
+      yield { ...paragraph, inlines: [...pending, { ...inline, text: rest.slice(0, end) }] };
+      pending = [];
       chars = 0;
       rest = rest.slice(end);
     }
     if (rest === '') continue;
-    open.push({ ...inline, text: rest });
+    pending.push({ ...inline, text: rest });
     chars += rest.length;
   }
-  if (open.length > 0) yield { ...paragraph, inlines: open };
+  if (pending.length > 0) yield { ...paragraph, inlines: pending };
 }
 
 function* partsOfBox(box: Box): Generator<Box> {
   const portions = [...portionsOf(box.children)];
   for (const [i, children] of portions.entries()) {
-    yield { ...box, style: openStyle(box.style, i > 0, i < portions.length - 1), children };
+    yield { ...box, style: continuedBoxStyle(box.style, i > 0, i < portions.length - 1), children };
   }
 }
 
 /** Removes the border and padding at the ends where the box continues. */
-function openStyle(style: BoxStyle, above: boolean, below: boolean): BoxStyle {
+function continuedBoxStyle(style: BoxStyle, continuesAbove: boolean, continuesBelow: boolean): BoxStyle {
   const { padding, border } = style;
   return {
     ...style,
-    padding: { ...padding, top: above ? 0 : padding.top, bottom: below ? 0 : padding.bottom },
-    border: { ...border, top: above ? null : border.top, bottom: below ? null : border.bottom },
+    padding: {
+      ...padding,
+      top: continuesAbove ? 0 : padding.top,
+      bottom: continuesBelow ? 0 : padding.bottom,
+    },
+    border: {
+      ...border,
+      top: continuesAbove ? null : border.top,
+      bottom: continuesBelow ? null : border.bottom,
+    },
   };
 }
 
@@ -102,26 +110,26 @@ function* partsOfList(list: List): Generator<List> {
 }
 
 function* partsOfTable(table: Table): Generator<Block> {
-  let open: TableRow[] = [];
+  let pending: TableRow[] = [];
   let chars = 0;
   let spannedUntil = 0;
   for (const [i, row] of table.rows.entries()) {
-    const more = charsOfRow(row);
-    const isFull = chars + more > PORTION_CHARS && i >= spannedUntil;
-    if (open.length > 0 && (isFull || chars + more > WHOLE_CHARS_MAX)) {
-      yield { ...table, rows: open };
-      open = [];
+    const addedChars = charsOfRow(row);
+    const isFull = chars + addedChars > PORTION_CHARS && i >= spannedUntil;
+    if (pending.length > 0 && (isFull || chars + addedChars > WHOLE_CHARS_MAX)) {
+      yield { ...table, rows: pending };
+      pending = [];
       chars = 0;
     }
-    if (more > WHOLE_CHARS_MAX) {
+    if (addedChars > WHOLE_CHARS_MAX) {
       yield* cellsAsBoxes(row, table);
       continue;
     }
     spannedUntil = Math.max(spannedUntil, ...row.cells.map((cell) => i + cell.rows));
-    open.push(row);
-    chars += more;
+    pending.push(row);
+    chars += addedChars;
   }
-  if (open.length > 0) yield { ...table, rows: open };
+  if (pending.length > 0) yield { ...table, rows: pending };
 }
 
 /** Keeps the cells' effective background, which their text colours may rely on. */

@@ -3,7 +3,7 @@
 import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
-import { alignedOffset, boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
+import { alignedOffset, boxed, fitted, horizontalInsets, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { type Extent, gapStrip, heightOf, type LayoutContext, type Strip } from './strip.ts';
 
@@ -33,9 +33,9 @@ function gridOf(table: Table): Grid {
       while ((busyUntil[column] ?? 0) > row) column += 1;
       if (column >= COLUMNS_MAX) return [];
       const span = Math.min(Math.max(1, cell.columns), COLUMNS_MAX - column);
-      const down = Math.min(Math.max(1, cell.rows), table.rows.length - row);
-      for (let i = column; i < column + span; i += 1) busyUntil[i] = row + down;
-      const placed = { cell, column, columns: span, row, rows: down };
+      const rowSpan = Math.min(Math.max(1, cell.rows), table.rows.length - row);
+      for (let i = column; i < column + span; i += 1) busyUntil[i] = row + rowSpan;
+      const placed = { cell, column, columns: span, row, rows: rowSpan };
       column += span;
       columns = Math.max(columns, column);
       return [placed];
@@ -59,7 +59,7 @@ function columnsOf(grid: Grid, context: LayoutContext): Column[] {
   }));
   const cells = grid.rows.flat().sort((a, b) => a.columns - b.columns);
   for (const { cell, column, columns: span } of cells) {
-    const extra = innerMargin(cell.style);
+    const extra = horizontalInsets(cell.style);
     const { min, max } = context.measure(cell.children);
     const { width } = cell.style;
     const covered = columns.slice(column, column + span);
@@ -68,9 +68,9 @@ function columnsOf(grid: Grid, context: LayoutContext): Column[] {
       if ('percent' in width) only.percent = Math.max(only.percent ?? 0, width.percent);
       else only.points = Math.max(only.points ?? 0, width.points);
     }
-    const wanted = width !== null && 'points' in width ? Math.max(min + extra, width.points) : max + extra;
+    const preferred = width !== null && 'points' in width ? Math.max(min + extra, width.points) : max + extra;
     spread(covered, 'min', min + extra);
-    spread(covered, 'max', Math.max(wanted, min + extra));
+    spread(covered, 'max', Math.max(preferred, min + extra));
   }
   return columns;
 }
@@ -87,20 +87,20 @@ function columnWidths(columns: readonly Column[], available: number): number[] {
   const floors = columns.map(({ min }) => min);
   const floor = floors.reduce((sum, min) => sum + min, 0);
   if (floor >= available) return floors.map((min) => (min * available) / floor); // Words will be broken.
-  const wanted = columns.map(({ min, max, points, percent }) => {
+  const preferred = columns.map(({ min, max, points, percent }) => {
     if (percent !== null) return Math.max(min, (Math.min(100, percent) / 100) * available);
     return Math.max(min, points ?? max);
   });
-  const sum = wanted.reduce((total, width) => total + width, 0);
+  const sum = preferred.reduce((total, width) => total + width, 0);
   if (sum > available) {
     const share = (available - floor) / (sum - floor);
-    return wanted.map((width, i) => floors[i]! + (width - floors[i]!) * share);
+    return preferred.map((width, i) => floors[i]! + (width - floors[i]!) * share);
   }
   // Remaining space goes to the columns without a specified width.
   const isFree = columns.map(({ points, percent }) => points === null && percent === null);
   const receivesExtra = isFree.some(Boolean) ? isFree : columns.map(() => true);
-  const weight = wanted.reduce((total, width, i) => total + (receivesExtra[i] ? width + 1 : 0), 0);
-  return wanted.map((width, i) =>
+  const weight = preferred.reduce((total, width, i) => total + (receivesExtra[i] ? width + 1 : 0), 0);
+  return preferred.map((width, i) =>
     receivesExtra[i] ? width + ((available - sum) * (width + 1)) / weight : width,
   );
 }
@@ -124,13 +124,13 @@ interface LaidCell {
 
 export function measureTable(table: Table, context: LayoutContext): Extent {
   const columns = columnsOf(gridOf(table), context);
-  const extra = innerMargin(table.style) + table.spacing * (columns.length + 1);
+  const extra = horizontalInsets(table.style) + table.spacing * (columns.length + 1);
   const min = columns.reduce((sum, column) => sum + column.min, 0) + extra;
   const max =
     columns.reduce((sum, column) => sum + Math.max(column.min, column.points ?? column.max), 0) + extra;
   const { width } = table.style;
-  const wanted = width !== null && 'points' in width ? width.points : max;
-  return { min, max: Math.max(min, wanted) };
+  const preferred = width !== null && 'points' in width ? width.points : max;
+  return { min, max: Math.max(min, preferred) };
 }
 
 /** A data table that is too wide is scaled down before its words are broken. */
@@ -143,9 +143,9 @@ export function tableStrips(
   const grid = gridOf(table);
   if (grid.columns === 0) return [];
   const columns = columnsOf(grid, context);
-  const extra = innerMargin(table.style) + table.spacing * (grid.columns + 1);
-  const least = columns.reduce((sum, { min }) => sum + min, 0) + extra;
-  const factor = table.isData ? Math.max(SCALE_MIN, Math.min(1, width / least)) : 1;
+  const extra = horizontalInsets(table.style) + table.spacing * (grid.columns + 1);
+  const minWidth = columns.reduce((sum, { min }) => sum + min, 0) + extra;
+  const factor = table.isData ? Math.max(SCALE_MIN, Math.min(1, width / minWidth)) : 1;
   const strips = layOutTable(table, { grid, columns }, width / factor, parent, context);
   return factor === 1 ? strips : strips.map((strip) => scaledStrip(strip, factor));
 }
@@ -166,7 +166,7 @@ function layOutTable(
   context: LayoutContext,
 ): Strip[] {
   const spaces = table.spacing * (grid.columns + 1);
-  const extra = innerMargin(table.style) + spaces;
+  const extra = horizontalInsets(table.style) + spaces;
   const natural =
     columns.reduce((sum, { min, max, points }) => sum + Math.max(min, points ?? max), 0) + extra;
   const outer = resolvedWidth(table.style.width, width) ?? Math.min(natural, width);
@@ -219,7 +219,7 @@ function layOutRows(
         placed,
         x: isRightToLeft ? x - left - width : left,
         width,
-        strips: context.layOut(cell.children, Math.max(8, width - innerMargin(inner)), cellNode),
+        strips: context.layOut(cell.children, Math.max(8, width - horizontalInsets(inner)), cellNode),
         inner,
         style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isRightToLeft) : inner,
         background: cell.style.background ?? table.rows[row]!.background,
@@ -285,9 +285,9 @@ interface PlacedCell extends LaidCell {
   readonly lines: readonly { readonly y: number; readonly strip: Strip }[];
 }
 
-const cellHeight = ({ strips, inner }: LaidCell): number => heightOf(strips) + verticalMargin(inner);
+const cellHeight = ({ strips, inner }: LaidCell): number => heightOf(strips) + verticalInsets(inner);
 
-const verticalMargin = ({ padding, border }: BoxStyle): number =>
+const verticalInsets = ({ padding, border }: BoxStyle): number =>
   padding.top + padding.bottom + (border.top?.width ?? 0) + (border.bottom?.width ?? 0);
 
 function placeStrips(cell: LaidCell, top: number, height: number): PlacedCell {

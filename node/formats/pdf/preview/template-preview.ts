@@ -18,7 +18,7 @@ import { layoutContext } from '#node/formats/pdf/layout/block.ts';
 import { contentHeight, PageFlow, type PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
 import { Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
 import { PAGE_FORMATS } from '#node/formats/pdf/page-formats.ts';
-import { coverPage, drawFooters, lastPage, type OwnPages } from '#node/formats/pdf/template-pages.ts';
+import { coverPage, drawFooters, lastPage, type TemplatePages } from '#node/formats/pdf/template-pages.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
@@ -196,7 +196,7 @@ function pictureOf(
   const date = new Date(nowMs).toUTCString();
   const logo = record.logo === null ? null : `data:${record.logo.type};base64,${record.logo.base64}`;
   const flow = new PageFlow(format, (page) => new SvgPainter(page, format, logo));
-  const pages: OwnPages = {
+  const pages: TemplatePages = {
     document: { flow, structure: new StructureNode('Document'), bookmarks: [] as Bookmark[], link: () => {} },
     context: layoutContext(typefaces, contentHeight(format)),
     format,

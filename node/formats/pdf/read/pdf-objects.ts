@@ -21,7 +21,7 @@ export class PdfObjects {
   readonly #octets: Uint8Array;
   readonly #text: string;
   readonly #offsets = new Map<number, number>();
-  readonly #known = new Map<number, ReadObject>();
+  readonly #cache = new Map<number, ReadObject>();
 
   constructor(octets: Uint8Array) {
     this.#octets = octets;
@@ -33,7 +33,7 @@ export class PdfObjects {
   }
 
   object(number: number): ReadObject {
-    return memoised(this.#known, number, () => this.#read(number));
+    return memoised(this.#cache, number, () => this.#read(number));
   }
 
   /** Follows indirect references. */

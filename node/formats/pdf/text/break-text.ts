@@ -6,7 +6,7 @@
  */
 
 /** An unbreakable range [start, end). `textEnd` is where its trailing spaces start. */
-export interface Stretch {
+export interface UnbreakableRange {
   readonly start: number;
   readonly textEnd: number;
   readonly end: number;
@@ -15,7 +15,7 @@ export interface Stretch {
 }
 
 const SIMPLE = /^[\u0000-\u0e00\u2010-\u2027]*$/;
-const SIMPLE_STRETCH =
+const SIMPLE_RANGE =
   /(?:[^ \t\n\u200b]*?(?:[\p{L}\p{N}][-\u2010/](?=\p{L})|[\u2013\u2014](?=\S))|[^ \t\n\u200b]+)|/uy;
 const SPACES = /[ \t\u200b\u1680\u2000-\u2006\u2008-\u200a\u205f\u3000]*/y;
 const EAST_ASIAN =
@@ -26,7 +26,7 @@ const NOT_AT_END = /[$(£¥[{‘“〈《「『【〔〖〝﹗﹙﹛＄（．［
 const NO_SPACES = /[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff]/;
 let wordSegmenter: Intl.Segmenter | null = null;
 
-export function* stretchesOf(text: string): Generator<Stretch> {
+export function* unbreakableRanges(text: string): Generator<UnbreakableRange> {
   const isSimple = SIMPLE.test(text);
   let at = 0;
   while (at < text.length) {
@@ -41,8 +41,8 @@ export function* stretchesOf(text: string): Generator<Stretch> {
 }
 
 function simpleEnd(text: string, at: number): number {
-  SIMPLE_STRETCH.lastIndex = at;
-  return at + (SIMPLE_STRETCH.exec(text)?.[0].length ?? 0);
+  SIMPLE_RANGE.lastIndex = at;
+  return at + (SIMPLE_RANGE.exec(text)?.[0].length ?? 0);
 }
 
 const isSpace = (c: string): boolean =>

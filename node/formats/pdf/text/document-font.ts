@@ -49,7 +49,7 @@ export class DocumentFont {
       Type: name('FontDescriptor'),
       FontName: baseFont,
       Flags: SYMBOLIC,
-      FontBBox: this.#box(),
+      FontBBox: this.#boundingBox(),
       ItalicAngle: 0,
       Ascent: em(this.face.ascent),
       Descent: -em(this.face.descent),
@@ -76,7 +76,7 @@ export class DocumentFont {
     });
   }
 
-  #box(): number[] {
+  #boundingBox(): number[] {
     const head = this.face.tables.need('head');
     return [36, 38, 40, 42].map((at) => Math.round((head.readInt16BE(at) * 1000) / this.face.unitsPerEm));
   }
@@ -123,14 +123,14 @@ const utf16 = (text: string): string => Buffer.from(text.toWellFormed(), 'utf16l
 /** Word joiner: invisible, and ignored by searches. */
 const WORD_JOINER = '\u2060';
 
-export function shownGlyphs(
-  { shaped, text, original: meant }: GlyphRun,
+export function showGlyphOperators(
+  { shaped, text, original: originalText }: GlyphRun,
   font: DocumentFont,
   size: number,
 ): string {
   const string = new GlyphString(font, size);
-  if (text !== meant && shaped.glyphs.length > 0) {
-    string.marked(meant, shaped.glyphs);
+  if (text !== originalText && shaped.glyphs.length > 0) {
+    string.marked(originalText, shaped.glyphs);
     return string.end();
   }
   const { glyphs } = shaped;
@@ -201,7 +201,7 @@ class GlyphString {
   }
 
   end(): string {
-    const shown = `${this.#out}>] TJ`.replaceAll('[<>] TJ ', '').replaceAll('<>', '');
-    return this.#rise === 0 ? shown : `${shown} 0 Ts`;
+    const operators = `${this.#out}>] TJ`.replaceAll('[<>] TJ ', '').replaceAll('<>', '');
+    return this.#rise === 0 ? operators : `${operators} 0 Ts`;
   }
 }

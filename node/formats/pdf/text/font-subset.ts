@@ -42,14 +42,14 @@ export class FontTables {
 
 export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
   const outlines = outlinesOf(font);
-  const kept = withComponents(outlines, used);
+  const includedGlyphs = withComponents(outlines, used);
   const count = font.need('maxp').readUInt16BE(4);
   const loca = Buffer.alloc((count + 1) * 4);
   const pieces: Buffer[] = [];
   let offset = 0;
   for (let glyph = 0; glyph < count; glyph += 1) {
     loca.writeUInt32BE(offset, glyph * 4);
-    if (!kept.has(glyph)) continue;
+    if (!includedGlyphs.has(glyph)) continue;
     const outline = outlines(glyph);
     const padding = -outline.length & 3;
     pieces.push(outline, Buffer.alloc(padding));
@@ -80,20 +80,20 @@ function outlinesOf(font: FontTables): (glyph: number) => Buffer {
 
 /** Adds the glyphs that composite glyphs refer to. */
 function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<number>): Set<number> {
-  const kept = new Set<number>([0, ...used]);
-  for (const glyph of kept) {
+  const includedGlyphs = new Set<number>([0, ...used]);
+  for (const glyph of includedGlyphs) {
     const outline = outlines(glyph);
     if (outline.length === 0 || outline.readInt16BE(0) >= 0) continue;
     let at = 10;
     let flags: number;
     do {
       flags = outline.readUInt16BE(at);
-      kept.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
+      includedGlyphs.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
       at += 4 + (flags & ARGS_ARE_WORDS ? 4 : 2);
       at += flags & SCALE ? 2 : flags & TWO_SCALES ? 4 : flags & TWO_BY_TWO ? 8 : 0;
     } while (flags & MORE_COMPONENTS);
   }
-  return kept;
+  return includedGlyphs;
 }
 
 function checksum(body: Buffer): number {

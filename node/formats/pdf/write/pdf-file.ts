@@ -13,7 +13,7 @@ import { name, type PdfDictionary, PdfRef, type PdfValue, serialise } from './va
 /** Readers decode a whole object stream to reach any of its objects. */
 const OBJECTS_PER_STREAM = 200;
 /** ISO 32000-2 §7.5.2; the octets above 127 tell transfer programs that the file is binary. */
-const MARK = '%âãÏÓ\n';
+const BINARY_MARKER = '%âãÏÓ\n';
 /** Five-octet offsets cover a terabyte. */
 const OFFSET_BYTES = 5;
 const INDEX_BYTES = 2;
@@ -30,7 +30,7 @@ export class PdfFile {
   constructor(security: PdfSecurity) {
     this.#security = security;
     const version = security.algorithm === 'aes-256' ? '2.0' : '1.7';
-    this.#push(Buffer.from(`%PDF-${version}\n${MARK}`, 'latin1'));
+    this.#push(Buffer.from(`%PDF-${version}\n${BINARY_MARKER}`, 'latin1'));
   }
 
   /** Reserves a number for an object that is written later. */
@@ -58,7 +58,7 @@ export class PdfFile {
     const body = [iv, cipher.update(plain), cipher.final()];
     const Length = body.reduce((sum, piece) => sum + piece.length, 0);
     const Filter = deflate ? name('FlateDecode') : dictionary.Filter;
-    this.#object(ref, readableDictionary({ ...dictionary, Filter, Length }), body);
+    this.#object(ref, unencryptedDictionary({ ...dictionary, Filter, Length }), body);
   }
 
   addStream(dictionary: PdfDictionary, content: Uint8Array, deflate = true): PdfRef {
@@ -74,7 +74,7 @@ export class PdfFile {
     content: Iterable<Uint8Array>,
   ): Generator<Uint8Array, number> {
     const length = this.reserve(); // Known only after the stream has been written.
-    this.#begin(ref, readableDictionary({ ...dictionary, Length: length }));
+    this.#begin(ref, unencryptedDictionary({ ...dictionary, Length: length }));
     const { iv, cipher } = this.#security.cipher(ref.number);
     const start = this.#sizeBytes;
     let contentBytes = 0;
@@ -209,7 +209,7 @@ export class PdfFile {
 }
 
 /** A stream's dictionary is not encrypted. A string in it would need separate encryption, so none is allowed. */
-function readableDictionary(dictionary: PdfDictionary): Buffer {
+function unencryptedDictionary(dictionary: PdfDictionary): Buffer {
   const text = serialise(dictionary);
   if (/[(]|<(?!<)/.test(text.replaceAll('<<', ''))) throw new Error('text in the dictionary of a stream');
   return Buffer.from(text, 'latin1');

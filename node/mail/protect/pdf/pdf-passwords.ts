@@ -22,7 +22,7 @@ import {
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
 import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { registrationUrl, replyUrl, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
+import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -202,7 +202,7 @@ export async function sendToMessenger(
     password: text,
     language: languagesOf(ports.models, sender, pair).partnerLanguage,
   };
-  const result = await handOver(ports, messengerUrl, order, ports.nowMs());
+  const result = await postToMessenger(ports, messengerUrl, order, ports.nowMs());
   if (result.kind === 'failed') {
     ports.log.warn({ detail: result.detail }, 'the messenger did not accept a password');
     return false;

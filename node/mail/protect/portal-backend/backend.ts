@@ -16,7 +16,7 @@ import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { isPasswordProblem } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { type Branding, brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
+import { ipLockedUntil, logIn, recordIpAttempt } from '#node/partners/pdf-passwords/pair-login.ts';
 import { readPair, registerPartner, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type {
   LinkState,
@@ -116,14 +116,14 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       const { link } = opened;
       const pair = { sender: link.sender, recipient: link.recipient };
       return orUnavailable(async () => {
-        const until = await addressLockedUntil(ledger, address, pair, nowMs());
+        const until = await ipLockedUntil(ledger, address, pair, nowMs());
         if (until > 0) return lockedUntil(until);
         const meta = metaOf(link.recipient, 'portal');
         const needsCode = models.pdf.policy.secondFactor === 'mail';
         const given = { password, writtenAt: link.sentAtMs };
         const result = await logIn({ ledger, keys }, pair, given, meta, !needsCode);
         if (result.kind === 'locked') return lockedUntil(result.untilMs);
-        await recordAddress(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         const created = newSession(link, token, result.password, nowMs());
         if (needsCode) return { kind: 'code', pending: await sendCode(deps, created, languageOf(created)) };
@@ -135,13 +135,13 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       orUnavailable(async () => {
         const pair = await accountOfCode(deps, pending);
         if (!pair) return { kind: 'expired' };
-        const until = await addressLockedUntil(ledger, address, pair, nowMs());
+        const until = await ipLockedUntil(ledger, address, pair, nowMs());
         if (until > 0) return lockedUntil(until);
         const meta = metaOf('code', 'portal');
         const result = await checkCode(deps, pending, code, meta);
         if (result.kind === 'locked') return lockedUntil(result.untilMs);
         if (result.kind === 'expired') return { kind: 'expired' };
-        await recordAddress(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         return signedIn(result.session);
       }),

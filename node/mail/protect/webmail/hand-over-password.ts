@@ -3,7 +3,7 @@
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
+import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -43,7 +43,7 @@ export async function handOverPassword(
     password: await ports.pdfKeys.webmailPassword({ stream, version: password }),
     language: partnerLanguageOf(ports.models, account, sender),
   };
-  const result = await handOver(ports, messengerUrl, request, ports.nowMs());
+  const result = await postToMessenger(ports, messengerUrl, request, ports.nowMs());
   if (result.kind === 'failed') {
     ports.log.warn({ detail: result.detail }, 'the messenger did not accept a password');
     return false;

@@ -10,7 +10,7 @@ import type { PublishedKey } from '#node/partners/key-server/lookup/port.ts';
 
 const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
 /** RFC 9580 §9.1: RSA, ElGamal and DSA, whose first MPI gives the key size. */
-const SIZED = new Set([1, 2, 3, 16, 17]);
+const ALGORITHMS_WITH_KEY_SIZE = new Set([1, 2, 3, 16, 17]);
 
 /** `isPublic` receives an address as normalised by `addressKey`. Returns null if no user id is left. */
 export function excerptOf(
@@ -18,36 +18,43 @@ export function excerptOf(
   expiresAtMs: number | null,
   isPublic: (address: string) => boolean,
 ): PublishedKey | null {
-  const kept: Uint8Array[] = [];
+  const publishedPackets: Uint8Array[] = [];
   const userIds: string[] = [];
-  let isKept = true;
+  let isIncluded = true;
   let revoked = false;
   let primary: Uint8Array = new Uint8Array(0);
   for (const { tag, start, body, end } of packetsOf(publicKey)) {
     const content = publicKey.subarray(body, end);
     if (tag === TAG.publicKey) primary = content;
-    if (tag === TAG.publicKey || tag === TAG.publicSubkey) isKept = true;
+    if (tag === TAG.publicKey || tag === TAG.publicSubkey) isIncluded = true;
     // Photo ids are not needed for sending mail.
-    if (tag === TAG.userAttribute) isKept = false;
+    if (tag === TAG.userAttribute) isIncluded = false;
     if (tag === TAG.userId) {
       const userId = Buffer.from(content).toString('utf8');
       const address = addressOfUserId(userId);
-      isKept = address !== null && isPublic(addressKey(address));
-      if (isKept) userIds.push(userId);
+      isIncluded = address !== null && isPublic(addressKey(address));
+      if (isIncluded) userIds.push(userId);
     }
     // In version 3, a length octet precedes the signature type.
     if (tag === TAG.signature && content[content[0] === 3 ? 2 : 1] === KEY_REVOCATION) revoked = true;
-    if (isKept) kept.push(publicKey.subarray(start, end));
+    if (isIncluded) publishedPackets.push(publicKey.subarray(start, end));
   }
   if (userIds.length === 0) return null;
   const fingerprints = fingerprintsOf(publicKey);
-  return { fingerprints, userIds, ...factsOf(primary), expiresAtMs, revoked, publicKey: Buffer.concat(kept) };
+  return {
+    fingerprints,
+    userIds,
+    ...factsOf(primary),
+    expiresAtMs,
+    revoked,
+    publicKey: Buffer.concat(publishedPackets),
+  };
 }
 
 /** RFC 9580 §5.5.2: version, time, algorithm. Version 6 has a length before the key material. */
 function factsOf(primary: Uint8Array): Pick<PublishedKey, 'algorithm' | 'bits' | 'createdAtMs'> {
   const body = Buffer.from(primary.buffer, primary.byteOffset, primary.length);
   const algorithm = body[5] ?? 0;
-  const bits = SIZED.has(algorithm) ? body.readUInt16BE(body[0] === 6 ? 10 : 6) : null;
+  const bits = ALGORITHMS_WITH_KEY_SIZE.has(algorithm) ? body.readUInt16BE(body[0] === 6 ? 10 : 6) : null;
   return { algorithm, bits, createdAtMs: body.readUInt32BE(1) * 1000 };
 }

@@ -34,7 +34,7 @@ const BATCH_SIZE = 500; // A few milliseconds.
  * `identityOf` identifies items that were already indexed; a changed item has a new identity. The result takes the event
  * log's position, and scans the collection at most once per position.
  */
-function growingIndex<T>(
+function incrementalIndex<T>(
   all: () => Iterable<T>,
   identityOf: (item: T) => unknown,
   idsOf: (item: T) => readonly string[],
@@ -71,15 +71,15 @@ function growingIndex<T>(
 }
 
 export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysPort {
-  const findByWebKeyName = growingIndex(
+  const findByWebKeyName = incrementalIndex(
     () => models.people.people(),
     ({ address }) => address,
     ({ address }) => [webKeyName(address)],
   );
-  const findByKeyId = growingIndex(
+  const findByKeyId = incrementalIndex(
     () => models.ownKeys.all(),
     ({ facts }) => facts,
-    ({ facts }) => (facts.technology === 'openpgp' ? partsOf(facts).map(keyIdOf) : []),
+    ({ facts }) => (facts.technology === 'openpgp' ? fingerprintsOfKey(facts).map(keyIdOf) : []),
   );
 
   const byAddress = (address: string): PublishedPerson | null => {
@@ -107,7 +107,7 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
       const found = await findByKeyId(isFingerprint ? keyIdOf(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
-      for (const key of keys.filter(({ facts }) => !isFingerprint || partsOf(facts).includes(id))) {
+      for (const key of keys.filter(({ facts }) => !isFingerprint || fingerprintsOfKey(facts).includes(id))) {
         const published = inUse(models, key, nowMs()) ?? revoked(models, key);
         if (published) return published;
       }
@@ -135,7 +135,8 @@ const webKeyName = (address: string): string => {
   return `${wkdName(address.slice(0, at))}${address.slice(at).toLowerCase()}`;
 };
 
-const partsOf = ({ publicKey }: OwnKey['facts']): string[] => fingerprintsOf(fromBase64Url(publicKey));
+const fingerprintsOfKey = ({ publicKey }: OwnKey['facts']): string[] =>
+  fingerprintsOf(fromBase64Url(publicKey));
 
 const isPublished = (models: ReadModels, address: string): boolean =>
   models.people.domainOf(address)?.published === true;

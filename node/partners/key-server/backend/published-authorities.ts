@@ -28,16 +28,16 @@ function published(models: ReadModels, authority: ActiveAuthority, atMs: number)
   const { authorityId, sha256, der, notAfter, crlUrl, purpose } = facts;
   const bytes = fromBase64Url(der);
   const { subject } = readCertificate(bytes);
-  const own = `/crl/${authorityId}`;
+  const basePath = `/crl/${authorityId}`;
   const certificate = {
-    paths: [`${own}.cer`, pathOf(caCertificateUrl(crlUrl))],
+    paths: [`${basePath}.cer`, pathOf(caCertificateUrl(crlUrl))],
     mediaType: 'application/pkix-cert', // RFC 2585 §4.1
     bytes,
     modifiedMs: 0,
     untilMs: notAfter,
   };
   const list = crl && {
-    paths: [`${own}.crl`, pathOf(crlUrl)],
+    paths: [`${basePath}.crl`, pathOf(crlUrl)],
     mediaType: 'application/pkix-crl', // RFC 2585 §4.2
     bytes: latestCrl(authority) ?? new Uint8Array(),
     modifiedMs: crl.thisUpdate,

@@ -30,21 +30,21 @@ export const attributeName = (description: string): string =>
 
 /** Throws Asn1Error. */
 export function readFilter(element: BerElement): Filter {
-  const inside = element.constructed ? element.children() : null;
+  const children = element.constructed ? element.children() : null;
   const assertion = (): { attribute: string; value: string } => {
-    if (inside === null) throw new Asn1Error('malformed', 'assertion needs an attribute and a value');
-    return { attribute: attributeName(decodeUtf8(inside.octets())), value: decodeUtf8(inside.octets()) };
+    if (children === null) throw new Asn1Error('malformed', 'assertion needs an attribute and a value');
+    return { attribute: attributeName(decodeUtf8(children.octets())), value: decodeUtf8(children.octets()) };
   };
   switch (element.tag & 0x1f) {
     case 0:
     case 1: {
       const parts: Filter[] = [];
-      while (inside && !inside.atEnd) parts.push(readFilter(inside.next()));
+      while (children && !children.atEnd) parts.push(readFilter(children.next()));
       return { kind: (element.tag & 0x1f) === 0 ? 'and' : 'or', parts };
     }
     case 2:
-      if (inside === null) throw new Asn1Error('malformed', 'empty NOT filter');
-      return { kind: 'not', part: readFilter(inside.next()) };
+      if (children === null) throw new Asn1Error('malformed', 'empty NOT filter');
+      return { kind: 'not', part: readFilter(children.next()) };
     case 3:
     case 8: // approxMatch is treated as equality.
       return { kind: 'equal', ...assertion() };
@@ -63,10 +63,10 @@ export function readFilter(element: BerElement): Filter {
 }
 
 function readSubstrings(element: BerElement): Filter {
-  const inside = element.children();
-  const attribute = attributeName(decodeUtf8(inside.octets()));
+  const children = element.children();
+  const attribute = attributeName(decodeUtf8(children.octets()));
   const pieces: string[] = [];
-  const list = inside.sequence();
+  const list = children.sequence();
   while (!list.atEnd) {
     const piece = list.next();
     if (pieces.length === 0 && !piece.isContext(0)) pieces.push('');
@@ -78,10 +78,10 @@ function readSubstrings(element: BerElement): Filter {
 
 /** `(mail:caseIgnoreMatch:=jo@example.org)`; the matching rule is ignored. */
 function readExtensible(element: BerElement): Filter {
-  const inside = element.children();
-  inside.optionalContext(1);
-  const type = inside.optionalContext(2);
-  const value = inside.optionalContext(3);
+  const children = element.children();
+  children.optionalContext(1);
+  const type = children.optionalContext(2);
+  const value = children.optionalContext(3);
   if (type === null || value === null) return { kind: 'never' };
   return {
     kind: 'equal',
@@ -102,9 +102,9 @@ export function matches(filter: Filter, values: Values): boolean {
     case 'present':
       return values(filter.attribute).length > 0;
     case 'equal': {
-      const wanted = filter.value.toLowerCase();
+      const assertedValue = filter.value.toLowerCase();
       return values(filter.attribute).some(
-        (value) => typeof value === 'string' && value.toLowerCase() === wanted,
+        (value) => typeof value === 'string' && value.toLowerCase() === assertedValue,
       );
     }
     case 'like':

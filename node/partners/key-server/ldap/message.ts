@@ -122,9 +122,9 @@ function requestOf(operation: BerElement): LdapRequest {
   if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'unknown LDAP operation');
   switch (operation.tag & 0x1f) {
     case OPERATION.bind: {
-      const inside = operation.children();
-      const [version, name] = [inside.number(), decodeUtf8(inside.octets())];
-      const simple = inside.optionalContext(0);
+      const fields = operation.children();
+      const [version, name] = [fields.number(), decodeUtf8(fields.octets())];
+      const simple = fields.optionalContext(0);
       return { kind: 'bind', version, name, password: simple && decodeUtf8(simple.octets()) };
     }
     case OPERATION.search:
@@ -146,16 +146,16 @@ function requestOf(operation: BerElement): LdapRequest {
   }
 }
 
-function readSearch(inside: BerCursor): SearchRequest {
-  const base = decodeUtf8(inside.octets());
-  const scope = inside.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
-  inside.next(TAG.enumerated); // There are no aliases.
-  const sizeLimit = inside.number();
-  inside.number(); // The time limit is ignored, since no search takes a second.
-  const typesOnly = inside.next(TAG.boolean).boolean();
-  const filter = readFilter(inside.next());
+function readSearch(fields: BerCursor): SearchRequest {
+  const base = decodeUtf8(fields.octets());
+  const scope = fields.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
+  fields.next(TAG.enumerated); // There are no aliases.
+  const sizeLimit = fields.number();
+  fields.number(); // The time limit is ignored, since no search takes a second.
+  const typesOnly = fields.next(TAG.boolean).boolean();
+  const filter = readFilter(fields.next());
   const attributes: string[] = [];
-  const list = inside.sequence();
+  const list = fields.sequence();
   while (!list.atEnd) attributes.push(decodeUtf8(list.octets()));
   return { kind: 'search', base, scope, sizeLimit, typesOnly, filter, attributes };
 }

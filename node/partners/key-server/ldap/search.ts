@@ -109,9 +109,13 @@ function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
 }
 
 /** RFC 4511 §4.5.1.8: an empty list or `*` selects all attributes, and `1.1` selects none. */
-function selectAttributes({ dn, attributes }: Entry, wanted: readonly string[], typesOnly: boolean): Entry {
-  const names = new Set(wanted.map(attributeName));
-  const all = wanted.length === 0 || names.has('*') || names.has('+');
+function selectAttributes(
+  { dn, attributes }: Entry,
+  requested: readonly string[],
+  typesOnly: boolean,
+): Entry {
+  const names = new Set(requested.map(attributeName));
+  const all = requested.length === 0 || names.has('*') || names.has('+');
   const selected = all ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));
   return { dn, attributes: typesOnly ? selected.map(([name]) => [name, []] as const) : selected };
 }

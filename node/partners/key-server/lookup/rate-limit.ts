@@ -12,27 +12,27 @@ import type { PublicKeysPort } from './port.ts';
 
 /** Allows a burst of `most`, refilled by one every `everyMs`. */
 class TokenBucket {
-  readonly #most: number;
-  readonly #everyMs: number;
+  readonly #burst: number;
+  readonly #refillMs: number;
   /** When the bucket will be full again. */
   #fullAtMs = 0;
 
   constructor({ most, everyMs }: { readonly most: number; readonly everyMs: number }) {
-    this.#most = most;
-    this.#everyMs = everyMs;
+    this.#burst = most;
+    this.#refillMs = everyMs;
   }
 
   /** Milliseconds until a token is available, or 0. */
   waitMs(nowMs: number): number {
-    return Math.max(0, this.#fullAtMs - nowMs - (this.#most - 1) * this.#everyMs);
+    return Math.max(0, this.#fullAtMs - nowMs - (this.#burst - 1) * this.#refillMs);
   }
 
   take(nowMs: number): void {
-    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + this.#everyMs;
+    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + this.#refillMs;
   }
 
   refund(): void {
-    this.#fullAtMs -= this.#everyMs;
+    this.#fullAtMs -= this.#refillMs;
   }
 }
 
@@ -63,7 +63,7 @@ export interface Lookup {
   <P, T>(
     client: string,
     query: () => Promise<P | null>,
-    wanted: (found: P) => T | null,
+    select: (found: P) => T | null,
   ): Promise<LookupResult<T>>;
 }
 
@@ -98,7 +98,7 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
   return async <P, T>(
     address: string,
     query: () => Promise<P | null>,
-    wanted: (found: P) => T | null = (found) => found as unknown as T,
+    select: (found: P) => T | null = (found) => found as unknown as T,
   ): Promise<LookupResult<T>> => {
     const startMs = clock.nowMs();
     const { queries, guesses } = clientOf(address);
@@ -115,7 +115,7 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
       return { kind: 'unavailable' };
     }
     if (known !== null) guesses.refund();
-    const value = known && wanted(known);
+    const value = known && select(known);
     if (value !== null) return { kind: 'found', value };
     const tookMs = clock.nowMs() - startMs;
     await clock.wait(Math.ceil((tookMs + 1) / STEP_MS) * STEP_MS - tookMs);

@@ -8,7 +8,7 @@ import {
 } from '#node/partners/page-kit/compose-form.ts';
 import {
   alertBox,
-  type Frame,
+  type PageContext,
   page,
   signOutButton,
   timeOf,
@@ -29,71 +29,81 @@ export interface ReplyForm {
   readonly problem: FormProblem | null;
 }
 
-export function replyPage(frame: Frame, view: ValidView, limits: ComposeLimits, form: ReplyForm): string {
-  const t = portalTexts(frame.language);
+export function replyPage(
+  pageContext: PageContext,
+  view: ValidView,
+  limits: ComposeLimits,
+  form: ReplyForm,
+): string {
+  const t = portalTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('replyTitle'),
-    html`${form.problem === null ? null : alertBox(problemText(frame.language, form.problem, limits))}
+    html`${form.problem === null ? null : alertBox(problemText(pageContext.language, form.problem, limits))}
 <dl class="about">
 <dt>${t('replyTo')}</dt><dd>${view.sender}</dd>
 <dt>${t('common.subject')}</dt><dd>${view.subject}</dd>
 </dl>
-<p class="hint">${t('sentOn')} ${timeOf(frame.language, view.sentAtMs)}</p>
-${composeForm(frame, limits, {
-  ...{ action: `${messageBase(frame, view)}reply`, formToken: view.formToken },
+<p class="hint">${t('sentOn')} ${timeOf(pageContext.language, view.sentAtMs)}</p>
+${composeForm(pageContext, limits, {
+  ...{ action: `${messageBase(pageContext, view)}reply`, formToken: view.formToken },
   ...{ storageKey: view.messageKey, session: view.name, ended: t('outcomes.ended.text') },
   ...{ submission: form.submission, message: form.message },
 })}
-${accountNav(frame, view)}`,
+${accountNav(pageContext, view)}`,
   );
 }
 
-export function sentPage(frame: Frame, view: ValidView): string {
-  const t = portalTexts(frame.language);
+export function sentPage(pageContext: PageContext, view: ValidView): string {
+  const t = portalTexts(pageContext.language);
   const { sender, recipient } = view;
   return page(
-    frame,
+    pageContext,
     t('sentTitle'),
     html`<p role="status" data-draft="ended">${t('sentText', { sender, recipient })}</p>
-<p><a href="${messageBase(frame, view)}reply">${t('another')}</a></p>
-${accountNav(frame, view)}`,
+<p><a href="${messageBase(pageContext, view)}reply">${t('another')}</a></p>
+${accountNav(pageContext, view)}`,
   );
 }
 
-export function earlierPage(frame: Frame, view: ValidView, replies: readonly EarlierReply[]): string {
-  const t = portalTexts(frame.language);
+export function earlierPage(
+  pageContext: PageContext,
+  view: ValidView,
+  replies: readonly EarlierReply[],
+): string {
+  const t = portalTexts(pageContext.language);
   const rows = replies.toReversed().map(({ atMs, attachments: count, sizeBytes }) => {
-    const text = t('earlierRow', { count, size: formatFileSize(frame.language, sizeBytes) });
-    return html`<li>${withDate(frame.language, text, atMs)}</li>`;
+    const text = t('earlierRow', { count, size: formatFileSize(pageContext.language, sizeBytes) });
+    return html`<li>${withDate(pageContext.language, text, atMs)}</li>`;
   });
   return page(
-    frame,
+    pageContext,
     t('earlierTitle'),
     html`${rows.length === 0 ? html`<p>${t('earlierNone')}</p>` : html`<ul>${rows}</ul>`}
-<p><a href="${messageBase(frame, view)}reply">${t('back')}</a></p>
-${accountNav(frame, view)}`,
+<p><a href="${messageBase(pageContext, view)}reply">${t('back')}</a></p>
+${accountNav(pageContext, view)}`,
   );
 }
 
-export function changePage(frame: Frame, form: PasswordForm): string {
-  const t = portalTexts(frame.language);
+export function changePage(pageContext: PageContext, form: PasswordForm): string {
+  const t = portalTexts(pageContext.language);
   return choosePasswordPage(
-    frame,
+    pageContext,
     { title: t('common.changePasswordTitle'), lead: t('changeLead'), button: t('common.changePassword') },
     form,
   );
 }
 
 /** The base URL of this message's pages. */
-const messageBase = ({ root }: Frame, { messageKey }: ValidView): string => `${root}letter/${messageKey}/`;
+const messageBase = ({ root }: PageContext, { messageKey }: ValidView): string =>
+  `${root}letter/${messageKey}/`;
 
-function accountNav(frame: Frame, view: ValidView): Html {
-  const t = portalTexts(frame.language);
-  const base = messageBase(frame, view);
+function accountNav(pageContext: PageContext, view: ValidView): Html {
+  const t = portalTexts(pageContext.language);
+  const base = messageBase(pageContext, view);
   return html`<nav class="ways">
 <a href="${base}earlier">${t('earlierTitle')}</a>
 <a href="${base}password">${t('common.changePasswordTitle')}</a>
-<form method="post" action="${base}sign-out">${signOutButton(frame, view.formToken)}</form>
+<form method="post" action="${base}sign-out">${signOutButton(pageContext, view.formToken)}</form>
 </nav>`;
 }

@@ -1,6 +1,6 @@
 /** The pages before signing in: the password and code forms, and the error pages. */
 
-import { alertBox, type Frame, page, unsentText, withDate } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page, unsentText, withDate } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { lockedText } from '#node/partners/page-kit/texts.ts';
@@ -10,18 +10,20 @@ export type SignInError = { readonly kind: 'wrong' } | { readonly kind: 'locked'
 
 /** `chosenAtMs` is set if the partner has since chosen a password other than the one that opens the PDF. */
 export function signInPage(
-  frame: Frame,
+  pageContext: PageContext,
   { chosenAtMs }: { readonly chosenAtMs: number | null },
   problem: SignInError | null,
 ): string {
-  const t = portalTexts(frame.language);
+  const t = portalTexts(pageContext.language);
 
   const lead =
-    chosenAtMs === null ? html`${t('signInLead')}` : withDate(frame.language, t('signInChosen'), chosenAtMs);
+    chosenAtMs === null
+      ? html`${t('signInLead')}`
+      : withDate(pageContext.language, t('signInChosen'), chosenAtMs);
   return page(
-    frame,
+    pageContext,
     t('signInTitle'),
-    html`${problem === null ? null : alertBox(signInErrorText(frame, problem, t('wrongPassword')))}
+    html`${problem === null ? null : alertBox(signInErrorText(pageContext, problem, t('wrongPassword')))}
 <p>${lead}</p>
 <form method="post" class="stack">
 <label for="password">${t('common.password')}</label>
@@ -33,14 +35,14 @@ export function signInPage(
 }
 
 /** Asks for the emailed code after the password. `pending` is the token that the back end expects with it. */
-export function codePage(frame: Frame, pending: string, problem: SignInError | null): string {
-  const t = portalTexts(frame.language);
+export function codePage(pageContext: PageContext, pending: string, problem: SignInError | null): string {
+  const t = portalTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('codeTitle'),
-    html`${problem === null ? null : alertBox(signInErrorText(frame, problem, t('wrongCode')))}
+    html`${problem === null ? null : alertBox(signInErrorText(pageContext, problem, t('wrongCode')))}
 <p>${t('codeLead')}</p>
-<form method="post" action="${frame.root}code" class="stack">
+<form method="post" action="${pageContext.root}code" class="stack">
 <input type="hidden" name="pending" value="${pending}">
 <label for="code">${t('code')}</label>
 <input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="20" required autofocus>
@@ -49,15 +51,15 @@ export function codePage(frame: Frame, pending: string, problem: SignInError | n
   );
 }
 
-const signInErrorText = ({ language }: Frame, problem: SignInError, wrongText: string): string =>
+const signInErrorText = ({ language }: PageContext, problem: SignInError, wrongText: string): string =>
   problem.kind === 'locked' ? lockedText(language, problem.waitMs) : wrongText;
 
 /** `sender` wrote the message that is waiting for a password. */
-export function invitationPage(frame: Frame, sender: string, form: PasswordForm): string {
-  const t = portalTexts(frame.language);
+export function invitationPage(pageContext: PageContext, sender: string, form: PasswordForm): string {
+  const t = portalTexts(pageContext.language);
   const lead = t('inviteLead', { sender });
   return choosePasswordPage(
-    frame,
+    pageContext,
     { title: t('common.choosePasswordTitle'), lead, button: t('common.choosePassword') },
     form,
   );
@@ -80,13 +82,13 @@ export type Outcome =
 const SESSION_ENDING: readonly Outcome[] = ['signedOut', 'ended', 'changed'];
 
 /** A page with no actions. `message` is text that could not be sent, shown because its author has no other copy. */
-export function outcomePage(frame: Frame, kind: Outcome, message = ''): string {
-  const t = portalTexts(frame.language);
+export function outcomePage(pageContext: PageContext, kind: Outcome, message = ''): string {
+  const t = portalTexts(pageContext.language);
   const attribute = SESSION_ENDING.includes(kind) ? new Html(' data-draft="ended"') : null;
   return page(
-    frame,
+    pageContext,
     t(`outcomes.${kind}.title`),
     html`<p${attribute}>${t(`outcomes.${kind}.text`)}</p>
-${message === '' ? null : unsentText(frame, message)}`,
+${message === '' ? null : unsentText(pageContext, message)}`,
   );
 }

@@ -5,7 +5,7 @@ import { forwardSubject, replySubject } from '#domain/mail/reply-subject.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { otherRecipients, replyRecipients } from './contacts.ts';
 
-const PEOPLE_MAX = 150;
+const RECIPIENTS_MAX = 150;
 const SUBJECT_CHARS_MAX = 500;
 /** The name of a message in the mailbox. */
 const MESSAGE_NAME = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
@@ -14,7 +14,7 @@ const MESSAGE_NAME = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
 const KINDS = ['new', 'answer', 'all', 'forward'] as const;
 export type ComposeKind = (typeof KINDS)[number];
 
-const addresses = z.array(z.string().max(320)).max(PEOPLE_MAX);
+const addresses = z.array(z.string().max(320)).max(RECIPIENTS_MAX);
 const formSchema = z.object({
   kind: z.enum(KINDS),
   /** The name of the message being replied to or forwarded, or empty. */
@@ -55,13 +55,13 @@ export function initialForm(
   kind: Exclude<ComposeKind, 'new'>,
   about: string,
   header: MessageHeader,
-  own: { readonly address: string; readonly domains: readonly string[] },
+  partner: { readonly address: string; readonly domains: readonly string[] },
   replyTo: readonly string[] = [],
 ): ComposeForm {
   const subject = kind === 'forward' ? forwardSubject(header.subject) : replySubject(header.subject);
-  const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, own.domains)];
+  const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, partner.domains)];
   const isInTo = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
-  const cc = kind === 'all' ? otherRecipients(header, own).filter((one) => !isInTo(one)) : [];
+  const cc = kind === 'all' ? otherRecipients(header, partner).filter((one) => !isInTo(one)) : [];
   return { kind, about, to, cc, subject, message: '' };
 }
 

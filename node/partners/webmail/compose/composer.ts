@@ -22,22 +22,22 @@ export interface ComposerConfig {
   readonly shared: SharedSettings;
 }
 
-interface Writer {
+interface ComposingSession {
   readonly start: ComposerConfig;
   readonly parent: ParentCalls;
   readonly privateKey: () => Buffer;
 }
 
-const composers = new WeakMap<Writer, Composer>();
+const composers = new WeakMap<ComposingSession, Composer>();
 
 /** One per session. */
-export function composerOf(session: Writer): Composer {
+export function composerOf(session: ComposingSession): Composer {
   const composer = composers.get(session) ?? createComposer(session);
   composers.set(session, composer);
   return composer;
 }
 
-function createComposer({ start, parent, privateKey }: Writer): Composer {
+function createComposer({ start, parent, privateKey }: ComposingSession): Composer {
   const keys = { gateways: fromBase64Url(start.shared.spoolKey), mailbox: fromBase64Url(start.publicKey) };
   let opening: Promise<SealedUploads> | null = null;
   const files = (): Promise<SealedUploads> => {

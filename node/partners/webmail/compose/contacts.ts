@@ -31,20 +31,20 @@ export function replyRecipients(
   replyTo: readonly string[],
   domains: readonly string[],
 ): readonly string[] {
-  const named = replyTo.filter((address) => isOfDomains(address, domains)).slice(0, CONTACTS_MAX);
-  return named.length > 0 ? named : [writer];
+  const internalAddresses = replyTo.filter((address) => isOfDomains(address, domains)).slice(0, CONTACTS_MAX);
+  return internalAddresses.length > 0 ? internalAddresses : [writer];
 }
 
 /** All of a message's recipients in the organisation, except its sender and the partner. */
 export function otherRecipients(
   { to, cc, writer }: MessageHeader,
-  own: { readonly address: string; readonly domains: readonly string[] },
+  partner: { readonly address: string; readonly domains: readonly string[] },
 ): string[] {
-  const excluded = [writer, own.address].map((one) => one.toLowerCase());
+  const excluded = [writer, partner.address].map((one) => one.toLowerCase());
   const found = new Map<string, string>();
   for (const [address] of `${to}, ${cc}`.matchAll(/[^\s<>,"]+@[^\s<>,"]+/g)) {
     const key = address.toLowerCase();
-    if (!excluded.includes(key) && isOfDomains(address, own.domains) && !found.has(key))
+    if (!excluded.includes(key) && isOfDomains(address, partner.domains) && !found.has(key))
       found.set(key, address);
   }
   return [...found.values()].slice(0, CONTACTS_MAX);

@@ -3,7 +3,7 @@
  * devices.
  */
 import type { KeyObject } from 'node:crypto';
-import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import { openMailboxFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
@@ -45,7 +45,7 @@ export function draftsOf(
     (await parent.call<readonly ItemRow[]>('items', {})).filter(({ name }) => name.startsWith('d.'));
 
   async function open(row: ItemRow): Promise<ComposeForm> {
-    const file = await openOwnFile(folder, privateKey, row);
+    const file = await openMailboxFile(folder, privateKey, row);
     try {
       return readDraft(file.octets.slice(0, file.octets.sizeBytes));
     } finally {

@@ -15,9 +15,11 @@ export async function ownKeyProblem(
   const parts = readKeyFile(bytes);
   if (parts.some(isPrivate)) return 'private';
   if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(bytes, address, nowMs);
-  const own = certificatesInFile(bytes).filter((certificate) => !isCa(certificate));
-  if (own.length === 0) return 'unknown';
-  const matching = own.filter((certificate) => includesAddress(addressesOf(certificate), address));
+  const endEntityCertificates = certificatesInFile(bytes).filter((certificate) => !isCa(certificate));
+  if (endEntityCertificates.length === 0) return 'unknown';
+  const matching = endEntityCertificates.filter((certificate) =>
+    includesAddress(addressesOf(certificate), address),
+  );
   if (matching.length === 0) return 'otherAddress';
   const current = matching.filter(
     ({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs,

@@ -41,12 +41,15 @@ export async function sealedUploads(
     for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     return SpoolWriter.open({ incoming, ready, spare, publicKey: () => key, freeBytesMin: 0, onBroken });
   };
-  const [gatewaySpool, own] = [await spoolOf('post', keys.gateways), await spoolOf('own', keys.mailbox)];
+  const [gatewaySpool, mailboxSpool] = [
+    await spoolOf('post', keys.gateways),
+    await spoolOf('own', keys.mailbox),
+  ];
   return {
-    mail(upload, submissionHeader, ownHeader) {
+    mail(upload, submissionHeader, mailboxHeader) {
       const both = [
         spoolFile(gatewaySpool, upload, submissionHeader),
-        spoolFile(own, upload, ownHeader),
+        spoolFile(mailboxSpool, upload, mailboxHeader),
       ] as const;
       return {
         get sizeBytes() {
@@ -66,7 +69,7 @@ export async function sealedUploads(
       };
     },
     key: (upload, header, content) => writeWhole(gatewaySpool, upload, header, content),
-    draft: (upload, header, content) => writeWhole(own, upload, header, content),
+    draft: (upload, header, content) => writeWhole(mailboxSpool, upload, header, content),
   };
 }
 

@@ -32,14 +32,14 @@ interface Ports {
   readonly log: Log;
 }
 
-interface Writer {
+interface SubmittingSession {
   readonly mailbox: string;
   /** The session's own folder. */
   readonly folder: string;
   readonly keepDays: number;
 }
 
-export function submissionReceiver(ports: Ports): (writer: Writer) => ComposeCalls {
+export function submissionReceiver(ports: Ports): (writer: SubmittingSession) => ComposeCalls {
   const { store, outbox, scratch, freeBytesMin, log } = ports;
   const queues = new Map<string, Promise<unknown>>();
   /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */

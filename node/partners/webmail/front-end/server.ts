@@ -9,7 +9,7 @@ import {
   serveStatic,
   UPLOAD_TIMEOUT_MS,
 } from '#node/partners/page-kit/app.ts';
-import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import {
   acceptForms,
   pathOf,
@@ -41,7 +41,7 @@ import { canonicalAddress, mailboxOf, networkDigest, visitors } from './visitor.
 
 /** Limits concurrent reads of anonymous forms, each of which may take a few MB. */
 const CONCURRENT_READS_MAX = 10;
-let reading = 0;
+let activeReads = 0;
 
 /** Detects a plain form post. The script keeps its own copy of the text and needs an immediate response. */
 function isComposePost({ method, url, headers }: FastifyRequest): boolean {
@@ -52,21 +52,21 @@ function isComposePost({ method, url, headers }: FastifyRequest): boolean {
     isPage &&
     isForm &&
     /^\/(?:write|draft)(?:\?|$)/.test(url) &&
-    reading < CONCURRENT_READS_MAX
+    activeReads < CONCURRENT_READS_MAX
   );
 }
 
 async function returnUnsentText(
   request: FastifyRequest,
   reply: FastifyReply,
-  frame: Frame,
+  pageContext: PageContext,
 ): Promise<FastifyReply> {
-  reading += 1;
+  activeReads += 1;
   try {
     const fields = await readFields(request.raw, request.headers);
-    return sendPage(reply, 401, unsentTextPage(frame, fields));
+    return sendPage(reply, 401, unsentTextPage(pageContext, fields));
   } finally {
-    reading -= 1;
+    activeReads -= 1;
   }
 }
 
@@ -85,8 +85,8 @@ const SESSION_END_PAGES = [
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
 
-type Shared = Awaited<ReturnType<FrontEndCalls['shared']>>;
-type Begun = Awaited<ReturnType<FrontEndCalls['begin']>>;
+type SharedSettingsResult = Awaited<ReturnType<FrontEndCalls['shared']>>;
+type SessionStartResult = Awaited<ReturnType<FrontEndCalls['begin']>>;
 
 export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, log: Log): Promise<void> {
   const { certificate } = start;
@@ -119,9 +119,9 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
   for (const name of ['mailbox.css', 'mailbox.js', 'passkey.js'])
     serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
 
-  async function frameOf(request: FastifyRequest, returnPath: string | null): Promise<Frame> {
+  async function pageContextOf(request: FastifyRequest, returnPath: string | null): Promise<PageContext> {
     const language = languageOf(request);
-    const shared = await parent.call<Shared>('shared', {});
+    const shared = await parent.call<SharedSettingsResult>('shared', {});
     const root = rootOf(request);
     return { language, branding: shared?.looks[language] ?? DEFAULT_BRANDING, root, returnPath };
   }
@@ -135,8 +135,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
   ): Promise<FastifyReply> {
     const isPdfMailbox = MAILBOX_NAME.test(form.address);
     const returnPath = isPdfMailbox ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
-    const frame = await frameOf(request, returnPath);
-    return sendPage(reply, status, (isPdfMailbox ? pdfSignInPage : signInPage)(frame, form, problem));
+    const pageContext = await pageContextOf(request, returnPath);
+    return sendPage(reply, status, (isPdfMailbox ? pdfSignInPage : signInPage)(pageContext, form, problem));
   }
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -144,20 +144,20 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     const typed = (fields.get('address') ?? '').trim().slice(0, 320);
     const address = canonicalAddress(typed);
     const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
-    const wanted = fields.get('next') ?? '';
-    const form = { address: typed, next: NEXT_PATH.test(wanted) ? wanted : 'inbox' };
-    const shared = await parent.call<Shared>('shared', {});
+    const requestedPath = fields.get('next') ?? '';
+    const form = { address: typed, next: NEXT_PATH.test(requestedPath) ? requestedPath : 'inbox' };
+    const shared = await parent.call<SharedSettingsResult>('shared', {});
     if (!shared) return showSignIn(request, reply, form, 503, { kind: 'notReady' });
-    const begun = await parent.call<Begun>('begin', {
+    const sessionStart = await parent.call<SessionStartResult>('begin', {
       mailbox: mailboxOf(address, shared.nameKey),
       network: networkDigest(request.ip, shared.nameKey),
     });
-    if (begun.kind === 'wait') {
-      reply.header('retry-after', Math.ceil(begun.waitMs / 1000));
-      return showSignIn(request, reply, form, 429, { kind: 'locked', waitMs: begun.waitMs });
+    if (sessionStart.kind === 'wait') {
+      reply.header('retry-after', Math.ceil(sessionStart.waitMs / 1000));
+      return showSignIn(request, reply, form, 429, { kind: 'locked', waitMs: sessionStart.waitMs });
     }
-    if (begun.kind !== 'begun') return showSignIn(request, reply, form, 503, begun);
-    const opened = await openSession(begun, {
+    if (sessionStart.kind !== 'begun') return showSignIn(request, reply, form, 503, sessionStart);
+    const opened = await openSession(sessionStart, {
       ...{ address, password, next: form.next, language: languageOf(request) },
       browser: (request.headers['user-agent'] ?? '').slice(0, 500),
       peer: request.ip,
@@ -169,7 +169,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       randomBytes(32).toString('base64url'),
       MAILBOX_NAME.test(address) ? address : '',
     );
-    await parent.call('entered', { id: begun.id, browser, before: browserOf(request) });
+    await parent.call('entered', { id: sessionStart.id, browser, before: browserOf(request) });
     return reply.redirect(`./${opened.isComplete ? form.next : 'second'}`, 303);
   }
 
@@ -178,7 +178,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     const path = pathOf(request).slice(1);
     const next = NEXT_PATH.test(path) ? path : 'inbox';
     if (isCrossSiteNavigation(request))
-      return sendPage(reply, 200, redirectPage(await frameOf(request, null), next));
+      return sendPage(reply, 200, redirectPage(await pageContextOf(request, null), next));
     const hasStaleCookie = browserOf(request) !== '';
     return showSignIn(
       request,
@@ -213,7 +213,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
       const invited = readInvitation(request.params.token);
       if (!invited) return reply.redirect('../', 303);
-      return sendPage(reply, 200, welcomePage(await frameOf(request, null), invited));
+      return sendPage(reply, 200, welcomePage(await pageContextOf(request, null), invited));
     });
     for (const [path, kind] of SESSION_END_PAGES)
       forms.get(path, async (request, reply) => {
@@ -246,7 +246,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
         const session = await sessionOf(request);
         if (!session) {
           if (browserOf(request) === '' || !isComposePost(request)) return serveAnonymous(request, reply);
-          return returnUnsentText(request, reply, await frameOf(request, null));
+          return returnUnsentText(request, reply, await pageContextOf(request, null));
         }
         const isRelayed = await proxyRequest(session, languageOf(request), request, reply);
         return isRelayed ? reply : serveAnonymous(request, reply);

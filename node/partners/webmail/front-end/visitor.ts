@@ -17,7 +17,7 @@ export interface Visitors {
   /** The mailbox that a PDF's password opened in this browser, even if its session has ended; otherwise empty. */
   mailboxOfPdf(request: FastifyRequest): string;
   /** Returns the cookie's digest. */
-  setBrowser(reply: FastifyReply, token: string, ofPdf: string): string;
+  setBrowser(reply: FastifyReply, token: string, pdfMailbox: string): string;
   forget(reply: FastifyReply): void;
   languageOf(request: FastifyRequest): Language;
   setLanguage(reply: FastifyReply, language: Language): void;
@@ -37,8 +37,8 @@ export function visitors(isTls: boolean): Visitors {
       const [, mailbox = ''] = cookieOf(request, name)?.split('.') ?? [];
       return MAILBOX_NAME.test(mailbox) ? mailbox : '';
     },
-    setBrowser(reply, random, ofPdf) {
-      const token = ofPdf === '' ? random : `${random}.${ofPdf}`;
+    setBrowser(reply, random, pdfMailbox) {
+      const token = pdfMailbox === '' ? random : `${random}.${pdfMailbox}`;
       setForSession(reply, name, token);
       return digestOf(token);
     },

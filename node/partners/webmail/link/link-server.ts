@@ -26,7 +26,7 @@ import {
 } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
-import { isReadableBy, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { isReadableBy, keyPrefix } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
@@ -178,7 +178,7 @@ async function storeMessage(
   item: NonNullable<Delivery['item']>,
   content: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  await store.putItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
+  await store.putItem(mailbox, { ...item, version: 1, sealedTo: keyPrefix(publicKey) }, content);
   const owner = await store.mailbox(mailbox);
   const stored = await store.item(mailbox, item.name);
   if (owner && stored && !isReadableBy(owner, stored)) await store.dropUnreadable(mailbox, stored);

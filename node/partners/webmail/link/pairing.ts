@@ -63,11 +63,11 @@ export function newToken(
 export function openPairing(folder: string, nowMs: () => number): Pairing {
   const path = join(folder, 'owner.json');
   const text = readTextIfExists(path);
-  let known: Owner | null = text === null ? null : ownerSchema.parse(JSON.parse(text));
+  let currentOwner: Owner | null = text === null ? null : ownerSchema.parse(JSON.parse(text));
 
   function matchingToken(secret: string): z.infer<typeof tokenSchema> | null {
-    const open = readTextIfExists(tokenFile(folder));
-    const token = open === null ? null : tokenSchema.parse(JSON.parse(open));
+    const tokenJson = readTextIfExists(tokenFile(folder));
+    const token = tokenJson === null ? null : tokenSchema.parse(JSON.parse(tokenJson));
     if (!token || nowMs() > token.untilMs) return null;
     const actual = Buffer.from(digestOf(secret));
     const expected = Buffer.from(token.secretSha256);
@@ -76,19 +76,19 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
 
   return {
     pair(certificate, secret, owner) {
-      if (known?.certificate === certificate) return 'known';
+      if (currentOwner?.certificate === certificate) return 'known';
       const token = matchingToken(secret);
       if (!token) return 'no-token';
-      if (known && known.owner !== owner && !token.forNewOwner) return 'other-owner';
+      if (currentOwner && currentOwner.owner !== owner && !token.forNewOwner) return 'other-owner';
       const next: Owner = { v: 1, owner, certificate };
       writeDurable(path, JSON.stringify(next));
-      known = next;
+      currentOwner = next;
       writeDurable(tokenFile(folder), JSON.stringify({ ...token, untilMs: 0 }));
       return 'paired';
     },
-    isKnown: (certificate) => known?.certificate === certificate,
+    isKnown: (certificate) => currentOwner?.certificate === certificate,
     get hasOwner() {
-      return known !== null;
+      return currentOwner !== null;
     },
   };
 }

@@ -36,14 +36,14 @@ export function serveReplication(
   app: FastifyInstance,
   store: MailboxStore,
   sweep: Pick<Sweep, 'lost'>,
-  failed: FailedSignIns,
+  failedSignIns: FailedSignIns,
 ): void {
-  let copying = { holder: '', untilMs: 0 };
+  let lease = { holder: '', untilMs: 0 };
 
   app.post('/copying', async ({ body }) => {
     const { holder } = z.strictObject({ holder: z.string().max(100) }).parse(body);
-    const isFree = holder === copying.holder || performance.now() > copying.untilMs;
-    if (isFree) copying = { holder, untilMs: performance.now() + LEASE_MS };
+    const isFree = holder === lease.holder || performance.now() > lease.untilMs;
+    if (isFree) lease = { holder, untilMs: performance.now() + LEASE_MS };
     return { granted: isFree, store: store.id, last: store.last };
   });
 
@@ -90,10 +90,10 @@ export function serveReplication(
   );
 
   app.get<{ Querystring: { after?: string } }>('/failed-sign-ins', async ({ query }) =>
-    failed.since(z.string().default('').parse(query.after)),
+    failedSignIns.since(z.string().default('').parse(query.after)),
   );
   app.put('/failed-sign-ins', async ({ body }, reply) => {
-    failed.merge(failuresSchema.parse(body), Date.now());
+    failedSignIns.merge(failuresSchema.parse(body), Date.now());
     return reply.code(204).send();
   });
 

@@ -31,7 +31,7 @@ export interface SubmissionsDeps {
   readonly pageEndsAtMs: () => number | null;
 }
 
-type Named = { Params: { name: string }; Querystring: { gateway?: string } };
+type SubmissionRoute = { Params: { name: string }; Querystring: { gateway?: string } };
 
 export function serveSubmissions(
   app: FastifyInstance,
@@ -42,14 +42,14 @@ export function serveSubmissions(
     puts += 1;
   });
   const startedAtMs = Date.now();
-  const markNow = (): string => `${store.id} ${startedAtMs} ${store.last} ${puts}`;
+  const currentCursor = (): string => `${store.id} ${startedAtMs} ${store.last} ${puts}`;
 
   function pollResponse(): PollResponse {
     const all = outbox.list();
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
     return {
-      ...{ mark: markNow(), store: store.id, last: store.last, posts: all.slice(0, SUBMISSIONS_MAX) },
+      ...{ mark: currentCursor(), store: store.id, last: store.last, posts: all.slice(0, SUBMISSIONS_MAX) },
       counts: {
         ...{ ...store.counts, posts: all.length, freeBytes, freeBytesMin },
         ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
@@ -59,7 +59,7 @@ export function serveSubmissions(
   }
 
   /** Resolves on a change, a disconnect or the timeout. */
-  function waitForChange(mark: string, reply: FastifyReply): Promise<void> {
+  function waitForChange(cursor: string, reply: FastifyReply): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         clearTimeout(timeout);
@@ -69,7 +69,7 @@ export function serveSubmissions(
       };
       const timeout = setTimeout(end, POLL_TIMEOUT_MS);
       const poller = setInterval(() => {
-        if (markNow() !== mark) end();
+        if (currentCursor() !== cursor) end();
       }, POLL_MS);
       const stopListening = outbox.onPut(end);
       reply.raw.once('close', end);
@@ -77,23 +77,23 @@ export function serveSubmissions(
   }
 
   app.get('/news', async ({ query }, reply) => {
-    const { gateway, mark } = pollQuerySchema.parse(query);
+    const { gateway, mark: cursor } = pollQuerySchema.parse(query);
     outbox.heard(gateway);
-    if (mark === markNow()) await waitForChange(mark, reply);
+    if (cursor === currentCursor()) await waitForChange(cursor, reply);
     return pollResponse();
   });
 
-  app.get<Named>('/posts/:name', async ({ params, query }, reply) => {
+  app.get<SubmissionRoute>('/posts/:name', async ({ params, query }, reply) => {
     const path = outbox.fetch(params.name, query.gateway ?? '');
     if (path === null) return reply.code(404).send();
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
-  app.put<Named>('/posts/:name', async ({ params }, reply) => {
+  app.put<SubmissionRoute>('/posts/:name', async ({ params }, reply) => {
     outbox.kept(params.name);
     return reply.code(204).send();
   });
-  app.delete<Named>('/posts/:name', async ({ params }, reply) => {
+  app.delete<SubmissionRoute>('/posts/:name', async ({ params }, reply) => {
     outbox.taken(params.name);
     return reply.code(204).send();
   });

@@ -26,14 +26,14 @@ export const isViewable = (file: NamedFile): boolean => {
   return PICTURE.test(type) || type === PDF;
 };
 
-export function fileHeaders(file: NamedFile, isViewed: boolean): Record<string, string> {
+export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<string, string> {
   const type = typeOf(file);
-  const isShown = isViewed && isViewable(file);
+  const isInline = wantsInline && isViewable(file);
   return {
     'content-type': type,
-    'content-disposition': disposition(file.name, isShown ? 'inline' : 'attachment'),
+    'content-disposition': disposition(file.name, isInline ? 'inline' : 'attachment'),
     // Browsers do not show PDFs in a sandbox, but their viewers are isolated anyway.
-    'content-security-policy': type === PDF && isShown ? FILE_POLICY : `${FILE_POLICY}; sandbox`,
+    'content-security-policy': type === PDF && isInline ? FILE_POLICY : `${FILE_POLICY}; sandbox`,
     'x-content-type-options': 'nosniff',
   };
 }

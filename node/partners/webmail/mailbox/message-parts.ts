@@ -64,15 +64,15 @@ const MISLABELLED = /^(?:.{4}ftyphe|II\*\0|MM\0\*)/s;
 const IMAGES_BYTES_MAX = 40_000_000;
 
 /** Cached, since a text may reference the same image thousands of times. */
-const showable = new WeakMap<MimeEntity, boolean>();
+const displayableCache = new WeakMap<MimeEntity, boolean>();
 
 function isDisplayable(octets: Octets, entity: MimeEntity): boolean {
   if (!PICTURE.test(entity.contentType.value)) return false;
-  if (!showable.has(entity)) {
-    const [front = new Uint8Array(0)] = decodedPrefix(octets, entity);
-    showable.set(entity, !MISLABELLED.test(latin1Text(front.subarray(0, 12))));
+  if (!displayableCache.has(entity)) {
+    const [prefix = new Uint8Array(0)] = decodedPrefix(octets, entity);
+    displayableCache.set(entity, !MISLABELLED.test(latin1Text(prefix.subarray(0, 12))));
   }
-  return showable.get(entity) === true;
+  return displayableCache.get(entity) === true;
 }
 
 export async function messageParts(

@@ -24,7 +24,7 @@ export type Folder = 'inbox' | 'sent';
 
 export interface OpenMailbox {
   /** Newest first, without opening the messages. */
-  rows(box: Folder): Promise<readonly ItemRow[]>;
+  rows(mailFolder: Folder): Promise<readonly ItemRow[]>;
   /** Messages deleted in the meantime are skipped. */
   listed(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
   /** A new header index for the next session, or null if none is needed. */
@@ -36,7 +36,7 @@ export interface OpenMailbox {
   message(name: string): Promise<OpenMessage | null>;
 }
 
-const KINDS: Readonly<Record<Folder, string>> = { inbox: 'm.', sent: 's.' };
+const NAME_PREFIXES: Readonly<Record<Folder, string>> = { inbox: 'm.', sent: 's.' };
 /** The number of headers to read before yielding to the browser's other requests. */
 const BATCH_SIZE = 50;
 /** After this, the prefetched list may be stale. */
@@ -45,7 +45,7 @@ const PREFETCH_MS = 2_000;
 export function openMailbox(folder: string, privateKey: KeyObject, parent: ParentCalls): OpenMailbox {
   /** Keyed by name and version, since a header never changes. */
   const headers = new Map<string, MessageHeader>();
-  const open: OpenRow = (row) => openOwnFile(folder, privateKey, row);
+  const open: OpenRow = (row) => openMailboxFile(folder, privateKey, row);
 
   async function headerOf(row: ItemRow): Promise<MessageHeader | null> {
     const key = headerKey(row);
@@ -71,7 +71,7 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
   };
 
   return {
-    rows: async (box) => listOf(await all(), KINDS[box]),
+    rows: async (mailFolder) => listOf(await all(), NAME_PREFIXES[mailFolder]),
     async listed(rows) {
       if (rows.length >= INDEXED_MIN) await index.load(all);
       const listed: ListedMessage[] = [];
@@ -123,14 +123,14 @@ async function readHeader(row: ItemRow, open: OpenRow): Promise<MessageHeader | 
 }
 
 /** Rejects with SealedFileError when any part of it is damaged, with ENOENT when it was deleted meanwhile. */
-export function openOwnFile(
+export function openMailboxFile(
   folder: string,
   privateKey: KeyObject,
   { name, version }: ItemRow,
 ): Promise<OpenedFile<MessageHeader>> {
-  return openSealedFile<MessageHeader>(join(folder, `${name}.${version}.sgf`), async (box) => {
+  return openSealedFile<MessageHeader>(join(folder, `${name}.${version}.sgf`), async (sealedFileKey) => {
     try {
-      return openWithPrivateKey(privateKey, box);
+      return openWithPrivateKey(privateKey, sealedFileKey);
     } catch {
       throw new SealedFileError('cannot decrypt the file key');
     }

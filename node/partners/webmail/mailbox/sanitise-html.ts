@@ -33,18 +33,18 @@ export interface SanitiserOptions {
 const DEPTH_MAX = 250; // Browsers give up at 512.
 const LINK_TEXT_CHARS_MAX = 2_000;
 
-const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
-const ALLOWED = words(
+const nameSet = (text: string): ReadonlySet<string> => new Set(text.split(' '));
+const ALLOWED = nameSet(
   'a abbr address article aside b bdi bdo big blockquote body br caption center cite code col colgroup dd del details dfn div dl dt ' +
     'em figcaption figure font footer h1 h2 h3 h4 h5 h6 header hr i img ins kbd li main mark nav ol p pre q s samp section small span ' +
     'strike strong style sub summary sup table tbody td tfoot th thead time tr tt u ul var wbr',
 );
 /** Removed together with their content. Other disallowed elements keep their text. */
-const DROPPED = words(
+const DROPPED = nameSet(
   'script title iframe frame frameset object embed applet template audio video canvas noembed noframes textarea select datalist svg math',
 );
-const VOID = words('br col hr img wbr');
-const ATTRIBUTES = words(
+const VOID = nameSet('br col hr img wbr');
+const ATTRIBUTES = nameSet(
   'align alt bgcolor border cellpadding cellspacing class color cols colspan dir face headers height hspace id lang noshade nowrap open ' +
     'reversed rowspan rules scope size span start style summary title type valign value vspace width',
 );
@@ -109,18 +109,18 @@ class Sanitiser implements SanitisedHtml {
 
   text(text: string): void {
     if (this.isCut || this.#dropped > 0) return;
-    const kept = text.slice(0, TEXT_CHARS_MAX - this.#chars).toWellFormed();
+    const truncated = text.slice(0, TEXT_CHARS_MAX - this.#chars).toWellFormed();
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     if (this.#inStyle) {
-      this.#inspectStyle(kept);
+      this.#inspectStyle(truncated);
       // Remove legacy comment markers around the rules. Any other `<` could end the style element or start a tag.
-      this.pieces.push(kept.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
+      this.pieces.push(truncated.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
       return;
     }
-    if (this.#link && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += kept;
-    this.heightPx += (kept.trim().length / 40) * 24;
-    this.pieces.push(escaped(withoutSymbolFont(kept, this.#open.at(-1)?.font ?? null)));
+    if (this.#link && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += truncated;
+    this.heightPx += (truncated.trim().length / 40) * 24;
+    this.pieces.push(escaped(withoutSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
   }
 
   close(tag: string): void {
@@ -130,9 +130,9 @@ class Sanitiser implements SanitisedHtml {
     if (!isEmitted || VOID.has(tag)) return;
     this.pieces.push(`</${tag}>`);
     if (tag !== 'a' || !this.#link) return;
-    const { target, words } = this.#link;
+    const { target, words: linkText } = this.#link;
     this.#link = null;
-    const note = targetNote(target, words);
+    const note = targetNote(target, linkText);
     // An inline `!important` style overrides all of the message's style sheets.
     if (note !== null) this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escaped(note)}</bdi>)</span>`);
   }
@@ -174,8 +174,8 @@ class Sanitiser implements SanitisedHtml {
       return;
     }
     this.pieces.length = start;
-    const declared = alt.replace(/\s+/g, ' ').trim();
-    if (declared !== '') this.pieces.push(`<i>[<bdi>${escaped(declared)}</bdi>]</i>`);
+    const altText = alt.replace(/\s+/g, ' ').trim();
+    if (altText !== '') this.pieces.push(`<i>[<bdi>${escaped(altText)}</bdi>]</i>`);
   }
 
   /** Returns false if there is no image to show. */

@@ -1,18 +1,18 @@
 /** Matches messages that contain every search term in their addresses, subject or attachment names. Pure. */
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
-const WORDS_MAX = 20;
+const TERMS_MAX = 20;
 
 /** Returns null for an empty query. */
 export function messageFilter(query: string): ((header: MessageHeader) => boolean) | null {
-  const words = normalise(query)
+  const terms = normalise(query)
     .split(/\s+/)
-    .filter((word) => word !== '')
-    .slice(0, WORDS_MAX);
-  if (words.length === 0) return null;
+    .filter((term) => term !== '')
+    .slice(0, TERMS_MAX);
+  if (terms.length === 0) return null;
   return ({ from, to, cc, subject, fileNames = [] }) => {
     const text = normalise([from, to, cc, subject, ...fileNames].join('\n'));
-    return words.every((word) => text.includes(word));
+    return terms.every((term) => text.includes(term));
   };
 }
 

@@ -1,13 +1,13 @@
 /** A partner's account pages: password, two-factor authentication, sign-in history and account deletion. */
 
-import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import type { OwnKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { accountNav } from './navigation.ts';
 
-export interface ShownSignIn {
+export interface SignInListEntry {
   readonly id: string;
   readonly atMs: number;
   /** Empty if the browser is not recognised. */
@@ -19,15 +19,15 @@ export interface ShownSignIn {
 }
 
 export function accountPage(
-  frame: Frame,
+  pageContext: PageContext,
   address: string,
-  signIns: readonly ShownSignIn[],
+  signIns: readonly SignInListEntry[],
   formToken: string,
 ): string {
-  const { root, language } = frame;
+  const { root, language } = pageContext;
   const t = webmailTexts(language);
   return page(
-    frame,
+    pageContext,
     t('account.accountTitle'),
     html`<p>${t('account.accountLead', { address })}</p>
 <ul>
@@ -37,17 +37,17 @@ export function accountPage(
 </ul>
 <h2>${t('account.signInsTitle')}</h2>
 <p class="hint">${t('account.signInsLead')}</p>
-<ul>${signIns.map((one) => signInRow(frame, one, formToken))}</ul>
-${accountNav(frame, formToken)}`,
+<ul>${signIns.map((one) => signInRow(pageContext, one, formToken))}</ul>
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 function signInRow(
-  frame: Frame,
-  { id, atMs, browser, system, peer, state }: ShownSignIn,
+  pageContext: PageContext,
+  { id, atMs, browser, system, peer, state }: SignInListEntry,
   formToken: string,
 ): Html {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   const name =
     browser === ''
       ? t('account.unknownBrowser')
@@ -55,40 +55,40 @@ function signInRow(
         ? browser
         : t('account.browserOn', { browser, system });
   const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
-  return html`<li><p>${timeOf(frame.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
+  return html`<li><p>${timeOf(pageContext.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
 ${
   state === 'open'
-    ? html`<form method="post" action="${frame.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`
+    ? html`<form method="post" action="${pageContext.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`
     : null
 }</li>`;
 }
 
-export function deletePage(frame: Frame, formToken: string, isWrong: boolean): string {
-  const t = webmailTexts(frame.language);
+export function deletePage(pageContext: PageContext, formToken: string, isWrong: boolean): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('account.deleteTitle'),
     html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
 <p>${t('account.deleteLead')}</p>
 <form method="post" class="stack">
 ${tokenField(formToken)}
-${passwordField(frame)}
+${passwordField(pageContext)}
 <button type="submit">${t('account.deleteButton')}</button>
 </form>
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 /** The input for the current password. */
-export function passwordField({ language }: Frame, id = 'password', name = 'password'): Html {
+export function passwordField({ language }: PageContext, id = 'password', name = 'password'): Html {
   return html`<label for="${id}">${webmailTexts(language)('account.currentPassword')}</label>
 <input id="${id}" name="${name}" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" required>`;
 }
 
-export function deletedPage(frame: Frame): string {
-  const t = webmailTexts(frame.language);
+export function deletedPage(pageContext: PageContext): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    { ...frame, returnPath: null },
+    { ...pageContext, returnPath: null },
     t('account.deletedTitle'),
     html`<p>${t('account.deletedText')}</p>`,
   );
@@ -103,12 +103,12 @@ export interface AccountPasswordForm extends PasswordForm {
   readonly address: string;
 }
 
-export function passwordPage(frame: Frame, form: AccountPasswordForm): string {
-  const t = webmailTexts(frame.language);
+export function passwordPage(pageContext: PageContext, form: AccountPasswordForm): string {
+  const t = webmailTexts(pageContext.language);
   const { isFirst, isWrong, address } = form;
   const before = html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
 <input type="text" name="username" autocomplete="username" value="${address}" hidden>
-${isFirst ? null : passwordField(frame, 'current', 'current')}`;
+${isFirst ? null : passwordField(pageContext, 'current', 'current')}`;
   const labels = isFirst
     ? {
         title: t('common.choosePasswordTitle'),
@@ -120,14 +120,18 @@ ${isFirst ? null : passwordField(frame, 'current', 'current')}`;
         lead: t('account.passwordLead'),
         button: t('common.changePassword'),
       };
-  return choosePasswordPage(frame, { ...labels, before }, form);
+  return choosePasswordPage(pageContext, { ...labels, before }, form);
 }
 
 /** The page on which a partner uploads their own certificate or OpenPGP key. */
-export function ownKeyPage(frame: Frame, formToken: string, problem: OwnKeyProblem | null): string {
-  const t = webmailTexts(frame.language);
+export function ownKeyPage(
+  pageContext: PageContext,
+  formToken: string,
+  problem: OwnKeyProblem | null,
+): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('ownKey.title'),
     html`${problem === null ? null : alertBox(t(`ownKey.problems.${problem}`))}
 <p>${t('ownKey.lead')}</p>
@@ -138,18 +142,18 @@ ${tokenField(formToken)}
 <p id="kinds" class="hint">${t('ownKey.hint')}</p>
 <button type="submit">${t('ownKey.upload')}</button>
 </form>
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 /** `isTaken`: a gateway has collected it. */
-export function ownKeySentPage(frame: Frame, formToken: string, isTaken: boolean): string {
-  const t = webmailTexts(frame.language);
+export function ownKeySentPage(pageContext: PageContext, formToken: string, isCollected: boolean): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('ownKey.doneTitle'),
-    html`<p role="status">${isTaken ? t('ownKey.done') : t('ownKey.pending')}</p>
+    html`<p role="status">${isCollected ? t('ownKey.done') : t('ownKey.pending')}</p>
 <p><a href="./inbox">${t('mailbox.inbox')}</a></p>
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }

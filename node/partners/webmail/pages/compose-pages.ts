@@ -6,7 +6,14 @@ import {
   type ComposeLimits,
   composeForm,
 } from '#node/partners/page-kit/compose-form.ts';
-import { alertBox, type Frame, page, timeOf, tokenField, unsentText } from '#node/partners/page-kit/frame.ts';
+import {
+  alertBox,
+  type PageContext,
+  page,
+  timeOf,
+  tokenField,
+  unsentText,
+} from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { ComposeForm } from '#node/partners/webmail/compose/compose-form.ts';
 import type { Contact } from '#node/partners/webmail/compose/contacts.ts';
@@ -39,23 +46,27 @@ const EXPANDED_CONTACTS_MAX = 5;
 const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
 
 export function composePage(
-  frame: Frame,
+  pageContext: PageContext,
   { form, people, about, draft, error, notice, ...rest }: ComposePage,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   const title = t(`compose.${TITLES[form.kind]}`);
   const hasNoRecipients = people.length === 0 && form.to.length === 0;
   if (hasNoRecipients)
-    return page(frame, title, html`<p>${t('compose.noContacts')}</p>${accountNav(frame, rest.sessionToken)}`);
+    return page(
+      pageContext,
+      title,
+      html`<p>${t('compose.noContacts')}</p>${accountNav(pageContext, rest.sessionToken)}`,
+    );
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
-  const others = people.filter(({ address }) => !to.some((one) => isSame(one, address)));
+  const others = people.filter(({ address }) => !to.some((one) => isSameAddress(one, address)));
   const above = html`<input type="hidden" name="kind" value="${form.kind}">
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
 <input type="hidden" name="version" value="${draft.version}">
-${recipientChoice({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
-${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
 <label for="subject">${t('common.subject')}</label>
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
   const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
@@ -72,19 +83,19 @@ ${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen:
     draft: { place: './draft', kept: t('compose.draftSaved'), apart: t('compose.draftConflict') },
   };
   return page(
-    frame,
+    pageContext,
     title,
     html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p role="status">${notice}</p>`}
-${composeForm(frame, rest.limits, props)}
-${about === null ? null : originalHtml(frame, about)}
-${accountNav(frame, rest.sessionToken)}`,
+${composeForm(pageContext, rest.limits, props)}
+${about === null ? null : originalHtml(pageContext, about)}
+${accountNav(pageContext, rest.sessionToken)}`,
   );
 }
 
 /** Mail clients vary the case of an address from one message to the next. */
-const isSame = (one: string, other: string): boolean => addressKey(one) === addressKey(other);
+const isSameAddress = (one: string, other: string): boolean => addressKey(one) === addressKey(other);
 
-interface Choice {
+interface RecipientPicker {
   readonly name: 'to' | 'cc';
   readonly legend: string;
   readonly people: readonly Contact[];
@@ -94,9 +105,11 @@ interface Choice {
 }
 
 /** Selected contacts come first. If none is selected, a short list is shown expanded, except for Cc. */
-function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
-  const isChosen = ({ address }: Contact): boolean => chosen.some((one) => isSame(one, address));
-  const unlisted = chosen.filter((address) => !people.some((person) => isSame(address, person.address)));
+function recipientPicker({ name, legend, people, chosen, more }: RecipientPicker): Html {
+  const isChosen = ({ address }: Contact): boolean => chosen.some((one) => isSameAddress(one, address));
+  const unlisted = chosen.filter(
+    (address) => !people.some((person) => isSameAddress(address, person.address)),
+  );
   const first = [...people.filter(isChosen), ...unlisted.map((address) => ({ address, name: '' }))];
   const others = people.filter((person) => !isChosen(person));
   const row = (isChecked: boolean) => (person: Contact) =>
@@ -112,7 +125,7 @@ function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
 }
 
 function originalHtml(
-  { language }: Frame,
+  { language }: PageContext,
   { quoted, forwarded }: Pick<OriginalMessage, 'quoted' | 'forwarded'>,
 ): Html {
   const t = webmailTexts(language);
@@ -123,65 +136,65 @@ function originalHtml(
 
 /** `isTaken`: a gateway has collected the message. */
 export function sentPage(
-  frame: Frame,
+  pageContext: PageContext,
   { people, isTaken }: { readonly people: string; readonly isTaken: boolean },
   formToken: string,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     isTaken ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
     html`<p role="status">${t(isTaken ? 'compose.deliveredText' : 'compose.waitingText', { people })}</p>
-<p><a href="${frame.root}inbox">${t('mailbox.inbox')}</a></p>
-${accountNav(frame, formToken)}`,
+<p><a href="${pageContext.root}inbox">${t('mailbox.inbox')}</a></p>
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 /** Shows a text that was written in a different account and so cannot be sent. */
-export function otherAccountPage(frame: Frame, message: string): string {
-  const t = webmailTexts(frame.language);
+export function otherAccountPage(pageContext: PageContext, message: string): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('compose.otherAccountTitle'),
     html`<p>${t('compose.otherAccountText')}</p>
-${unsentText(frame, message)}`,
+${unsentText(pageContext, message)}`,
   );
 }
 
 export function draftsPage(
-  frame: Frame,
+  pageContext: PageContext,
   drafts: Awaited<ReturnType<Drafts['list']>>,
   formToken: string,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   const rows = drafts.map(
     ({
       place,
       atMs,
       form,
     }) => html`<li><a href="./write?draft=${place.name}">${form.subject || t('mailbox.noSubject')}</a>
-<p class="hint">${form.to.join(', ')} · ${timeOf(frame.language, atMs)}</p>
+<p class="hint">${form.to.join(', ')} · ${timeOf(pageContext.language, atMs)}</p>
 <form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${form.subject || t('mailbox.noSubject')}`}">${t('compose.deleteDraft')}</button></form></li>`,
   );
   return page(
-    frame,
+    pageContext,
     t('compose.drafts'),
     html`${rows.length === 0 ? html`<p>${t('compose.noDrafts')}</p>` : html`<ul class="drafts">${rows}</ul>`}
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 /** `fields` are those of the compose form. */
-export function unsentTextPage(frame: Frame, fields: URLSearchParams): string {
-  const t = webmailTexts(frame.language);
+export function unsentTextPage(pageContext: PageContext, fields: URLSearchParams): string {
+  const t = webmailTexts(pageContext.language);
   const hidden = [...fields]
     .filter(([name]) => name !== 'message')
     .map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`);
   return page(
-    frame,
+    pageContext,
     t('compose.otherAccountTitle'),
     html`${alertBox(t('compose.textRecovered'))}
-<p><a class="button" href="${frame.root}" target="_blank">${t('account.signInTitle')}</a></p>
+<p><a class="button" href="${pageContext.root}" target="_blank">${t('account.signInTitle')}</a></p>
 <form method="post" action="./draft" enctype="multipart/form-data" class="stack">
 ${hidden}
 <label for="message">${t('common.yourText')}</label>

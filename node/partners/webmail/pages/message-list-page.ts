@@ -1,7 +1,7 @@
 /** The message list of the inbox or the Sent folder. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
+import { type PageContext, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
@@ -27,37 +27,37 @@ export interface MessageList {
   readonly nowMs: number;
 }
 
-export function messageListPage(frame: Frame, list: MessageList): string {
-  const t = webmailTexts(frame.language);
-  const { box, messages, search, isEmpty, formToken } = list;
+export function messageListPage(pageContext: PageContext, list: MessageList): string {
+  const t = webmailTexts(pageContext.language);
+  const { box: folder, messages, search, isEmpty, formToken } = list;
   const emptyText =
     search === null
-      ? box === 'inbox'
+      ? folder === 'inbox'
         ? t('mailbox.empty')
         : t('mailbox.nothingSent')
       : t('mailbox.noResults');
   return page(
-    frame,
-    t(`mailbox.${box}`),
-    html`${isEmpty ? null : searchForm(frame, list)}
-${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${box}">${t('mailbox.showAll')}</a></p>`}
+    pageContext,
+    t(`mailbox.${folder}`),
+    html`${isEmpty ? null : searchForm(pageContext, list)}
+${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${folder}">${t('mailbox.showAll')}</a></p>`}
 ${
   messages.length === 0
     ? html`<p class="nothing">${emptyText}</p>`
     : html`<form method="post" action="./delete">
 ${tokenField(formToken)}
-<ul class="letters">${messages.map((message) => messageRow(frame, list, message))}</ul>
+<ul class="letters">${messages.map((message) => messageRow(pageContext, list, message))}</ul>
 <button type="submit" class="quiet chosen">${t('mailbox.deleteSelected')}</button>
 </form>`
 }
-${pageLinks(frame.language, list)}
-${accountNav(frame, formToken)}`,
+${pageLinks(pageContext.language, list)}
+${accountNav(pageContext, formToken)}`,
   );
 }
 
-const searchForm = ({ language }: Frame, { box, search }: MessageList): Html => {
+const searchForm = ({ language }: PageContext, { box: folder, search }: MessageList): Html => {
   const t = webmailTexts(language);
-  return html`<form class="search" role="search" action="./${box}">
+  return html`<form class="search" role="search" action="./${folder}">
 <label for="q">${t('mailbox.search')}</label>
 <input id="q" name="q" type="search" maxlength="200" placeholder="${t('mailbox.searchHint')}" value="${search?.words ?? ''}">
 <button type="submit" class="quiet">${t('mailbox.search')}</button>
@@ -65,13 +65,13 @@ const searchForm = ({ language }: Frame, { box, search }: MessageList): Html => 
 };
 
 function messageRow(
-  { language, root }: Frame,
-  { box, nowMs, waiting }: MessageList,
+  { language, root }: PageContext,
+  { box: folder, nowMs, waiting }: MessageList,
   { row, header }: ListedMessage,
 ): Html {
   const t = webmailTexts(language);
   const subject = header.subject || t('mailbox.noSubject');
-  const isUnread = box === 'inbox' && isNew(row);
+  const isUnread = folder === 'inbox' && isNew(row);
   const expiresAtMs =
     row.expiresAtMs !== null && row.expiresAtMs - nowMs < EXPIRY_WARNING_MS ? row.expiresAtMs : null;
   const state = [
@@ -83,12 +83,12 @@ function messageRow(
   ]
     .filter((one) => one !== '')
     .join(' · ');
-  const people =
-    box === 'inbox' ? header.from : [header.to, header.cc].filter((one) => one !== '').join(', ');
+  const addresses =
+    folder === 'inbox' ? header.from : [header.to, header.cc].filter((one) => one !== '').join(', ');
   return html`<li${isUnread ? html` class="new"` : null}>
 <input type="checkbox" name="letter" value="${row.name}" aria-label="${t('mailbox.select', { subject })}">
 <a href="${root}letters/${row.name}">
-<span class="who"><bdi>${namesIn(people)}</bdi></span>
+<span class="who"><bdi>${namesIn(addresses)}</bdi></span>
 ${dayHtml(language, header.atMs, nowMs)}
 <span class="subject">${isUnread ? html`<strong class="mark">${t('mailbox.isNew')}</strong> ` : null}<bdi>${subject}</bdi></span>
 ${header.files > 0 ? html`<span class="clip">${CLIP}<span class="unseen">${t('mailbox.fileCount', { count: header.files })}</span></span>` : null}
@@ -101,14 +101,14 @@ const CLIP = new Html(
 );
 
 /** Shortens `Anna Berg <anna@…>, Ben Carr <ben@…>` to `Anna Berg, Ben Carr`. An address without a name is kept. */
-const namesIn = (people: string): string => people.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
+const namesIn = (addresses: string): string => addresses.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
-function pageLinks(language: Language, { box, page, pages, search }: MessageList): Html {
+function pageLinks(language: Language, { box: folder, page, pages, search }: MessageList): Html {
   const t = webmailTexts(language);
   if (pages <= 1) return html``;
   const to = (number: number): string => {
     const query = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
-    return `./${box}?${query}`;
+    return `./${folder}?${query}`;
   };
   return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
 ${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}

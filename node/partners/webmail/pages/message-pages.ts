@@ -4,7 +4,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { formatSize } from '#domain/partners/pdf/date-format.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
+import { type PageContext, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
 import type { MessageParts } from '#node/partners/webmail/mailbox/message-parts.ts';
@@ -12,7 +12,7 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import { partsInPage, rowsHtml } from './message-body.ts';
 import { accountNav } from './navigation.ts';
 
-interface ShownFile {
+interface AttachmentInfo {
   readonly name: string;
   readonly type: string;
   readonly sizeBytes: number;
@@ -23,7 +23,7 @@ export interface MessageView {
   readonly header: MessageHeader;
   /** Null if the message exceeds the parser's limits. */
   readonly text: MessageParts | null;
-  readonly files: readonly ShownFile[];
+  readonly files: readonly AttachmentInfo[];
   /** The image's index in `files`. */
   readonly fileOf: (picture: MimeEntity) => number;
   readonly showsRemoteImages: boolean;
@@ -35,11 +35,11 @@ export interface MessageView {
   readonly ofPdf: boolean;
 }
 
-export function messagePage(frame: Frame, message: MessageView): string {
-  const t = webmailTexts(frame.language);
-  const labels = PDF_LABELS[frame.language];
+export function messagePage(pageContext: PageContext, message: MessageView): string {
+  const t = webmailTexts(pageContext.language);
+  const labels = PDF_LABELS[pageContext.language];
   const { header, name, files, text, showsRemoteImages } = message;
-  const people: [string, string][] = [
+  const addressRows: [string, string][] = [
     [labels.from, header.from],
     [labels.to, header.to],
     [labels.cc, header.cc],
@@ -54,22 +54,22 @@ export function messagePage(frame: Frame, message: MessageView): string {
   };
   const blocksImages = text?.parts.some((part) => part.kind === 'html' && part.clean.blocksImages) ?? false;
   return page(
-    frame,
+    pageContext,
     header.subject || t('mailbox.noSubject'),
-    html`${rowsHtml(people)}
-<p class="hint">${timeOf(frame.language, header.atMs)}</p>
+    html`${rowsHtml(addressRows)}
+<p class="hint">${timeOf(pageContext.language, header.atMs)}</p>
 ${blocksImages ? html`<div class="held"><p>${t('mailbox.imagesBlocked')}</p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></div>` : null}
-<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, frame.language, urls)}
+<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, pageContext.language, urls)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
 ${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
-${filesHtml(frame, message)}
-${actions(frame, message)}
-${neighbours(frame, message)}
-${accountNav(frame, message.formToken, !message.ofPdf)}`,
+${filesHtml(pageContext, message)}
+${actions(pageContext, message)}
+${neighbours(pageContext, message)}
+${accountNav(pageContext, message.formToken, !message.ofPdf)}`,
   );
 }
 
-function filesHtml({ language }: Frame, { name, files }: MessageView): Html {
+function filesHtml({ language }: PageContext, { name, files }: MessageView): Html {
   const t = webmailTexts(language);
   if (files.length === 0) return html``;
   const size = formatSize(
@@ -88,7 +88,7 @@ function filesHtml({ language }: Frame, { name, files }: MessageView): Html {
 ${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}</section>`;
 }
 
-function actions({ language }: Frame, { name, formToken, text, ofPdf, header }: MessageView): Html {
+function actions({ language }: PageContext, { name, formToken, text, ofPdf, header }: MessageView): Html {
   const t = webmailTexts(language);
   const post = (path: string, label: string): Html =>
     html`<li><form method="post" action="./${name}/${path}">${tokenField(formToken)}<button type="submit" class="link">${label}</button></form></li>`;
@@ -112,13 +112,13 @@ ${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${t('mailbox.
 }
 
 /** Replies to a PDF are written in the portal. */
-const pdfReplyLink = (language: Frame['language'], { answerAt }: MessageHeader): Html | null =>
+const pdfReplyLink = (language: PageContext['language'], { answerAt }: MessageHeader): Html | null =>
   answerAt === undefined
     ? null
     : html`<p class="answers"><a class="button strong" href="${answerAt}">${webmailTexts(language)('compose.reply')}</a></p>
 <p class="hint">${webmailTexts(language)('pdf.replyHint')}</p>`;
 
-function neighbours({ language }: Frame, { newer, older }: MessageView): Html {
+function neighbours({ language }: PageContext, { newer, older }: MessageView): Html {
   const t = webmailTexts(language);
   if (newer === null && older === null) return html``;
   return html`<nav class="pages" aria-label="${t('mailbox.neighbours')}">
@@ -129,34 +129,34 @@ ${older === null ? html`<span></span>` : html`<a href="./${older}" rel="next">${
 
 /** Asks for confirmation before deleting messages. */
 export function deletePage(
-  frame: Frame,
+  pageContext: PageContext,
   messages: readonly { readonly name: string; readonly subject: string }[],
   formToken: string,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   const title = t('mailbox.deleteTitle', { count: messages.length });
   return page(
-    frame,
+    pageContext,
     title,
     html`<ul>${messages.map(({ subject }) => html`<li><bdi>${subject || t('mailbox.noSubject')}</bdi></li>`)}</ul>
 <p>${t('mailbox.deleteWarning')}</p>
-<form method="post" action="${frame.root}delete">
+<form method="post" action="${pageContext.root}delete">
 ${tokenField(formToken)}
 <input type="hidden" name="sure" value="1">
 ${messages.map(({ name }) => html`<input type="hidden" name="letter" value="${name}">`)}
 <p class="answers"><button type="submit">${t('mailbox.delete')}</button>
-<a class="button" href="${frame.root}${messages.length === 1 ? `letters/${messages[0]?.name ?? ''}` : 'inbox'}">${t('mailbox.keep')}</a></p>
+<a class="button" href="${pageContext.root}${messages.length === 1 ? `letters/${messages[0]?.name ?? ''}` : 'inbox'}">${t('mailbox.keep')}</a></p>
 </form>`,
   );
 }
 
 /** Shown if the file of a message or draft is damaged. */
-export function damagedPage(frame: Frame): string {
-  const t = webmailTexts(frame.language);
-  return page(frame, t('mailbox.damagedTitle'), html`<p>${t('mailbox.damagedText')}</p>`);
+export function damagedPage(pageContext: PageContext): string {
+  const t = webmailTexts(pageContext.language);
+  return page(pageContext, t('mailbox.damagedTitle'), html`<p>${t('mailbox.damagedText')}</p>`);
 }
 
-export function notFoundPage(frame: Frame): string {
-  const t = webmailTexts(frame.language);
-  return page(frame, t('mailbox.notFoundTitle'), html`<p>${t('mailbox.notFoundText')}</p>`);
+export function notFoundPage(pageContext: PageContext): string {
+  const t = webmailTexts(pageContext.language);
+  return page(pageContext, t('mailbox.notFoundTitle'), html`<p>${t('mailbox.notFoundText')}</p>`);
 }

@@ -1,11 +1,11 @@
 /** The account links at the bottom of every mailbox page. */
 
-import { type Frame, signOutButton } from '#node/partners/page-kit/frame.ts';
+import { type PageContext, signOutButton } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
-export function accountNav(frame: Frame, formToken: string, hasAccount = true): Html {
-  const { language, root } = frame;
+export function accountNav(pageContext: PageContext, formToken: string, hasAccount = true): Html {
+  const { language, root } = pageContext;
   const t = webmailTexts(language);
   return html`<nav class="ways">
 ${
@@ -14,12 +14,12 @@ ${
 <a href="${root}own-key">${t('ownKey.link')}</a>`
     : null
 }
-<form method="post" action="${root}sign-out">${signOutButton(frame, formToken)}</form>
+<form method="post" action="${root}sign-out">${signOutButton(pageContext, formToken)}</form>
 </nav>`;
 }
 
 /** The folder links at the top of every page of an open mailbox. */
-export function mailboxNav({ language, root, returnPath }: Frame): Html {
+export function mailboxNav({ language, root, returnPath }: PageContext): Html {
   const t = webmailTexts(language);
   const link = (path: 'inbox' | 'sent' | 'drafts' | 'write', label: string): Html =>
     html`<a href="${root}${path}"${returnPath === path ? html` aria-current="page"` : null}>${label}</a>`;

@@ -1,6 +1,6 @@
 /** The sign-in pages, and the redirect page for visitors who follow a link from another site. */
 
-import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import { lockedText } from '#node/partners/page-kit/texts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
@@ -11,25 +11,27 @@ export type SignInError =
 
 /** `next` is the path to open afterwards, relative to the root. */
 export function signInPage(
-  frame: Frame,
+  pageContext: PageContext,
   { address, next }: { readonly address: string; readonly next: string },
   problem: SignInError | null,
 ): string {
-  const t = webmailTexts(frame.language);
-  const errorMessage = problem && signInErrorText(frame, problem);
+  const t = webmailTexts(pageContext.language);
+  const errorMessage = problem && signInErrorText(pageContext, problem);
   // Focus the password if the address is already filled in.
-  const [first, second] = [address === '', address !== ''].map((is) => (is ? new Html(' autofocus') : null));
+  const [addressFocus, passwordFocus] = [address === '', address !== ''].map((is) =>
+    is ? new Html(' autofocus') : null,
+  );
   return page(
-    frame,
+    pageContext,
     t('account.signInTitle'),
     html`${errorMessage === null ? null : problem?.kind === 'signedOut' ? html`<p role="status">${errorMessage}</p>` : alertBox(errorMessage)}
 <p>${t('account.signInLead')}</p>
-<form method="post" action="${frame.root}sign-in" class="stack">
+<form method="post" action="${pageContext.root}sign-in" class="stack">
 <input type="hidden" name="next" value="${next}">
 <label for="address">${t('account.address')}</label>
-<input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${first ?? null}>
+<input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${addressFocus ?? null}>
 <label for="password">${t('common.password')}</label>
-<input id="password" name="password" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required${second ?? null}>
+<input id="password" name="password" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required${passwordFocus ?? null}>
 <p id="spelling" class="hint">${t('account.passwordHint')}</p>
 <button type="submit">${t('account.signInTitle')}</button>
 </form>`,
@@ -37,38 +39,38 @@ export function signInPage(
 }
 
 /** Redirects without a script. The query string prevents a loop. */
-export function redirectPage(frame: Frame, path: string): string {
-  const t = webmailTexts(frame.language);
-  const target = `${frame.root}${path}?again`;
-  const shown = page(
-    frame,
+export function redirectPage(pageContext: PageContext, path: string): string {
+  const t = webmailTexts(pageContext.language);
+  const target = `${pageContext.root}${path}?again`;
+  const markup = page(
+    pageContext,
     t('account.redirectTitle'),
     html`<p><a href="${target}">${t('account.redirectLink')}</a></p>`,
   );
-  return shown.replace(
+  return markup.replace(
     '</title>',
     () => html`</title>\n<meta http-equiv="refresh" content="0; url=${target}">`.text,
   );
 }
 
-const signInErrorText = ({ language }: Frame, problem: SignInError): string =>
+const signInErrorText = ({ language }: PageContext, problem: SignInError): string =>
   problem.kind === 'locked'
     ? lockedText(language, problem.waitMs)
     : webmailTexts(language)(`account.${problem.kind}`);
 
 /** Asks for the password of the PDF whose button leads here. The link names the mailbox, and there is no account. */
 export function pdfSignInPage(
-  frame: Frame,
+  pageContext: PageContext,
   { address, next }: { readonly address: string; readonly next: string },
   problem: SignInError | null,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('pdf.title'),
-    html`${problem === null ? null : alertBox(problem.kind === 'wrong' ? t('pdf.wrong') : signInErrorText(frame, problem))}
+    html`${problem === null ? null : alertBox(problem.kind === 'wrong' ? t('pdf.wrong') : signInErrorText(pageContext, problem))}
 <p>${t('pdf.lead')}</p>
-<form method="post" action="${frame.root}sign-in" class="stack">
+<form method="post" action="${pageContext.root}sign-in" class="stack">
 <input type="hidden" name="next" value="${next}">
 <input type="hidden" name="address" value="${address}">
 <label for="password">${t('common.password')}</label>
@@ -80,21 +82,21 @@ export function pdfSignInPage(
 
 /** `password` comes from the link, and opens the mailbox until the partner chooses one. */
 export function welcomePage(
-  frame: Frame,
+  pageContext: PageContext,
   { address, password }: { readonly address: string; readonly password: string },
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('welcome.title'),
     html`<p>${t('welcome.lead')}</p>
-<form method="post" action="${frame.root}sign-in" class="stack">
+<form method="post" action="${pageContext.root}sign-in" class="stack">
 <input type="hidden" name="next" value="inbox">
 <input type="hidden" name="address" value="${address}">
 <input type="hidden" name="password" value="${password}">
 <input type="hidden" name="invited" value="yes">
 <button type="submit">${t('welcome.button')}</button>
 </form>
-<p>${t('welcome.used')} <a href="${frame.root}">${t('welcome.signIn')}</a></p>`,
+<p>${t('welcome.used')} <a href="${pageContext.root}">${t('welcome.signIn')}</a></p>`,
   );
 }

@@ -2,7 +2,7 @@
 
 import {
   alertBox,
-  type Frame,
+  type PageContext,
   page,
   signOutButton,
   tokenField,
@@ -32,50 +32,51 @@ const LEADS = {
 } as const;
 
 export function twoFactorPromptPage(
-  frame: Frame,
+  pageContext: PageContext,
   { formToken, code, passkey, isWrong }: TwoFactorPrompt,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
 
   return page(
-    frame,
+    pageContext,
     t('twoFactor.stepTitle'),
     html`${isWrong ? alertBox(t('twoFactor.wrong')) : null}
-${passkey && passkeyForm(frame, formToken, passkey, t('twoFactor.usePasskey'))}
+${passkey && passkeyForm(pageContext, formToken, passkey, t('twoFactor.usePasskey'))}
 <p>${t(`twoFactor.${LEADS[code]}`)}</p>
-<form method="post" action="${frame.root}second" class="stack">
+<form method="post" action="${pageContext.root}second" class="stack">
 ${tokenField(formToken)}
 <label for="code">${t('twoFactor.code')}</label>
 <input id="code" name="code" type="text" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" maxlength="40" required>
 <button type="submit">${t('common.continue')}</button>
 </form>
 ${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.allLost')}</p>` : null}
-<form method="post" action="${frame.root}sign-out" class="ways">${signOutButton(frame, formToken)}</form>`,
+<form method="post" action="${pageContext.root}sign-out" class="ways">${signOutButton(pageContext, formToken)}</form>`,
   );
 }
 
 export function secondFactorPage(
-  frame: Frame,
+  pageContext: PageContext,
   { app, passkeys, recovery }: SecondFactor,
   passkeyChallenge: PasskeyChallenge,
   formToken: string,
   problem: 'password' | 'passkey' | null,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   const errorTexts = { password: t('account.wrongCurrentPassword'), passkey: t('twoFactor.passkeyFailed') };
 
-  const since = (atMs: number): Html => html`<p>${withDate(frame.language, t('twoFactor.since'), atMs)}</p>`;
+  const since = (atMs: number): Html =>
+    html`<p>${withDate(pageContext.language, t('twoFactor.since'), atMs)}</p>`;
   const remove = (
     what: string,
     label: string,
   ): Html => html`<details><summary>${t('twoFactor.remove')}</summary>
-<form method="post" action="${frame.root}account/remove" class="stack" aria-label="${t('twoFactor.remove')}: ${label}">
+<form method="post" action="${pageContext.root}account/remove" class="stack" aria-label="${t('twoFactor.remove')}: ${label}">
 ${tokenField(formToken)}<input type="hidden" name="what" value="${what}">
 <p class="hint">${t('twoFactor.removeLead')}</p>
-${passwordField(frame, `password-${what}`)}
+${passwordField(pageContext, `password-${what}`)}
 <button type="submit">${t('twoFactor.remove')}</button></form></details>`;
   return page(
-    frame,
+    pageContext,
     t('twoFactor.title'),
     html`${problem && alertBox(errorTexts[problem])}
 <p>${t('twoFactor.lead')}</p>
@@ -83,56 +84,56 @@ ${passwordField(frame, `password-${what}`)}
 ${
   app
     ? html`${since(app.atMs)}${remove('app', t('twoFactor.app'))}`
-    : html`<p>${t('twoFactor.appOff')}</p><p><a href="${frame.root}account/app">${t('twoFactor.setUpApp')}</a></p>`
+    : html`<p>${t('twoFactor.appOff')}</p><p><a href="${pageContext.root}account/app">${t('twoFactor.setUpApp')}</a></p>`
 }
 <h2>${t('twoFactor.passkeys')}</h2>
 <p>${t('twoFactor.passkeysLead')}</p>
 <ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
-${passkeyForm(frame, formToken, passkeyChallenge, t('twoFactor.addPasskey'))}
+${passkeyForm(pageContext, formToken, passkeyChallenge, t('twoFactor.addPasskey'))}
 ${
   app === null && passkeys.length === 0
     ? null
     : html`<h2>${t('twoFactor.recoveryTitle')}</h2>
 <p>${t('twoFactor.recoveryLeft', { count: recovery.length })}</p>
-<form method="post" action="${frame.root}account/recovery">${tokenField(formToken)}<button type="submit" class="quiet">${t('twoFactor.newRecovery')}</button></form>`
+<form method="post" action="${pageContext.root}account/recovery">${tokenField(formToken)}<button type="submit" class="quiet">${t('twoFactor.newRecovery')}</button></form>`
 }
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }
 
 /** `picture` is the QR code as a `data:` URL. */
 export function appPage(
-  frame: Frame,
+  pageContext: PageContext,
   { secret, picture }: { readonly secret: string; readonly picture: string },
   formToken: string,
   isWrong: boolean,
 ): string {
-  const t = webmailTexts(frame.language);
+  const t = webmailTexts(pageContext.language);
   return page(
-    frame,
+    pageContext,
     t('twoFactor.setUpApp'),
     html`${isWrong ? alertBox(t('twoFactor.appWrong')) : null}
 <p>${t('twoFactor.scanLead')}</p>
 <p><img src="${picture}" width="240" height="240" alt="${t('twoFactor.qrCode')}"></p>
 <p>${t('twoFactor.typedKey')}: <code>${(secret.match(/.{4}/g) ?? []).join(' ')}</code></p>
-<form method="post" action="${frame.root}account/app" class="stack">
+<form method="post" action="${pageContext.root}account/app" class="stack">
 ${tokenField(formToken)}
 <label for="code">${t('twoFactor.appCode')}</label>
 <input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="12" required>
 <button type="submit">${t('twoFactor.finish')}</button>
 </form>
-${accountNav(frame, formToken)}`,
+${accountNav(pageContext, formToken)}`,
   );
 }
 
-export function recoveryPage(frame: Frame, codes: readonly string[]): string {
-  const t = webmailTexts(frame.language);
+export function recoveryPage(pageContext: PageContext, codes: readonly string[]): string {
+  const t = webmailTexts(pageContext.language);
   return page(
-    { ...frame, returnPath: null },
+    { ...pageContext, returnPath: null },
     t('twoFactor.recoveryTitle'),
     html`<p>${t('twoFactor.recoveryShown')}</p>
 <ul>${codes.map((code) => html`<li><code>${code}</code></li>`)}</ul>
-<p><a href="${frame.root}account/second">${t('twoFactor.recoverySaved')}</a></p>`,
+<p><a href="${pageContext.root}account/second">${t('twoFactor.recoverySaved')}</a></p>`,
   );
 }
 
@@ -149,7 +150,7 @@ export interface PasskeyChallenge {
 }
 
 function passkeyForm(
-  { language, root, branding }: Frame,
+  { language, root, branding }: PageContext,
   formToken: string,
   { act, challenge, rpId, known, account, user }: PasskeyChallenge,
   button: string,

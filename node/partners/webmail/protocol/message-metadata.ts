@@ -25,10 +25,10 @@ const SUBJECT_CHARS_MAX = 100; // The beginning is enough for the sender to iden
 const MESSAGE_ID_CHARS_MAX = 500;
 
 /** `publicKey` is the gateways' raw X25519 key. */
-export function sealMetadata(about: MessageMetadata, publicKey: Uint8Array): string {
-  const { subject, messageId } = about;
+export function sealMetadata(metadata: MessageMetadata, publicKey: Uint8Array): string {
+  const { subject, messageId } = metadata;
   const short = {
-    ...about,
+    ...metadata,
     subject: subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed(),
     messageId: messageId.length <= MESSAGE_ID_CHARS_MAX ? messageId : '',
   };
@@ -37,11 +37,11 @@ export function sealMetadata(about: MessageMetadata, publicKey: Uint8Array): str
 
 /** Returns null if the metadata is absent or belongs to another message. Rejects if `keys` is unavailable. */
 export async function openMetadata(
-  { item, about }: { readonly item: string; readonly about?: string | undefined },
+  { item, about: metadata }: { readonly item: string; readonly about?: string | undefined },
   openBox: (box: Uint8Array) => Promise<Uint8Array>,
 ): Promise<MessageMetadata | null> {
-  if (about === undefined) return null;
-  const opened = await openBox(Buffer.from(about, 'base64url'));
+  if (metadata === undefined) return null;
+  const opened = await openBox(Buffer.from(metadata, 'base64url'));
   const parsed = metadataSchema.safeParse(JSON.parse(Buffer.from(opened).toString('utf8')));
   return parsed.success && parsed.data.item === item ? parsed.data : null;
 }

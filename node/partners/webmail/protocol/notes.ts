@@ -7,10 +7,10 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { ITEM_NAME, MAILBOX_NAME, SEALED_METADATA } from './delivery.ts';
 
-const about = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
+const commonFields = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
 const item = z.string().regex(ITEM_NAME);
 /** Includes the message's sealed metadata. */
-const message = { ...about, item, about: z.string().regex(SEALED_METADATA).optional() };
+const messageFields = { ...commonFields, item, about: z.string().regex(SEALED_METADATA).optional() };
 
 /** How long an emailed code is valid. */
 export const CODE_MINUTES = 10;
@@ -19,35 +19,35 @@ export const noteSchema = z.discriminatedUnion('note', [
   /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */
   z.strictObject({
     note: z.literal('password-chosen'),
-    ...about,
+    ...commonFields,
     /** The mailbox record's series. A later reset by the gateway takes precedence. */
     series: z.number().int().positive(),
   }),
-  z.strictObject({ note: z.literal('read'), ...message }),
-  z.strictObject({ note: z.literal('answered'), ...message }),
+  z.strictObject({ note: z.literal('read'), ...messageFields }),
+  z.strictObject({ note: z.literal('answered'), ...messageFields }),
   /** The message is still unread at its announcement time. `cameAtMs` is the arrival of the latest such message. */
-  z.strictObject({ note: z.literal('waiting'), ...message, cameAtMs: about.atMs }),
+  z.strictObject({ note: z.literal('waiting'), ...messageFields, cameAtMs: commonFields.atMs }),
   /** The first of the unread messages that will expire soon. */
-  z.strictObject({ note: z.literal('ending'), ...message, endsAtMs: about.atMs }),
+  z.strictObject({ note: z.literal('ending'), ...messageFields, endsAtMs: commonFields.atMs }),
   /** The message was never read before it expired or its owner closed the mailbox. */
-  z.strictObject({ note: z.literal('ended'), ...message }),
+  z.strictObject({ note: z.literal('ended'), ...messageFields }),
   /** The result of a recall. */
   z.strictObject({
     note: z.literal('recalled'),
-    ...message,
+    ...messageFields,
     server: z.string().max(100),
     found: z.enum(['unread', 'read', 'gone']),
   }),
-  z.strictObject({ note: z.literal('language'), ...about, language: z.enum(LANGUAGES) }),
+  z.strictObject({ note: z.literal('language'), ...commonFields, language: z.enum(LANGUAGES) }),
   /** A second-factor code to email to the owner, after a correct password. */
   z.strictObject({
     note: z.literal('code'),
-    ...about,
+    ...commonFields,
     code: z.string().regex(/^\d{8}$/),
     language: z.enum(LANGUAGES),
   }),
   /** The owner closed the mailbox. */
-  z.strictObject({ note: z.literal('closed'), ...about }),
+  z.strictObject({ note: z.literal('closed'), ...commonFields }),
 ]);
 
 export type Note = z.infer<typeof noteSchema>;

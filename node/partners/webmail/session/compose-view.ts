@@ -41,7 +41,7 @@ export interface ComposeView {
     request: FastifyRequest,
     reply: FastifyReply,
     status: number,
-    shown: ComposeState,
+    state: ComposeState,
   ): Promise<FastifyReply>;
 }
 

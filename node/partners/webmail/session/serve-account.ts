@@ -35,8 +35,8 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
       const state = id === start.id ? ('here' as const) : isOpen ? ('open' as const) : ('ended' as const);
       return [{ id, atMs, peer: facts.peer, ...browserNames(facts.browser), state }];
     });
-    const frame = session.frame(request, 'account');
-    return sendPage(reply, 200, accountPage(frame, session.start.address, signIns, formToken));
+    const pageContext = session.frame(request, 'account');
+    return sendPage(reply, 200, accountPage(pageContext, session.start.address, signIns, formToken));
   });
 
   app.post('/account/end', async (request, reply) => {
@@ -52,12 +52,12 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
 
   app.post('/account/delete', async (request, reply) => {
     const form = formOf(request, session);
-    const frame = session.frame(request, 'account/delete');
+    const pageContext = session.frame(request, 'account/delete');
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
-      return sendPage(reply, 403, deletePage(frame, formToken, true));
+      return sendPage(reply, 403, deletePage(pageContext, formToken, true));
     await parent.call('closeAccount', {});
     session.endAfter(reply);
-    return sendPage(reply, 200, deletedPage(frame));
+    return sendPage(reply, 200, deletedPage(pageContext));
   });
 }
 
@@ -68,11 +68,12 @@ export function servePassword(app: FastifyInstance, session: Session): void {
 
   async function problemOf(password: string, again: string): Promise<AccountPasswordForm['problem']> {
     if (password !== again) return 'differ';
-    const own = [session.start.address];
-    const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, own);
+    const ownAddresses = [session.start.address];
+    const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, ownAddresses);
     if (problem) return problem;
     // The issued password has passed through other hands, so it cannot be chosen again.
-    return (await isGuessable(password, own)) || (session.mustChange && (await session.isPassword(password)))
+    return (await isGuessable(password, ownAddresses)) ||
+      (session.mustChange && (await session.isPassword(password)))
       ? 'too-simple'
       : null;
   }
@@ -127,20 +128,20 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
     );
 
     app.post('/own-key', async (request, reply) => {
-      const frame = session.frame(request, null);
+      const pageContext = session.frame(request, null);
       const form = await multipartFormOf(request);
       const file = form?.get('key');
       if (form?.get('token') !== formToken || !(file instanceof File))
-        return sendPage(reply, 422, ownKeyPage(frame, formToken, 'unknown'));
+        return sendPage(reply, 422, ownKeyPage(pageContext, formToken, 'unknown'));
       const bytes = new Uint8Array(await file.arrayBuffer());
       const problem = await ownKeyProblem(bytes, start.address, Date.now());
-      if (problem !== null) return sendPage(reply, 422, ownKeyPage(frame, formToken, problem));
+      if (problem !== null) return sendPage(reply, 422, ownKeyPage(pageContext, formToken, problem));
       const upload = newUploadId();
       const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
       await (await composerOf(session).files()).key(upload, header, bytes);
-      const isTaken = await parent.call<boolean>('sendKey', { upload });
-      return sendPage(reply, 200, ownKeySentPage(frame, formToken, isTaken));
+      const isCollected = await parent.call<boolean>('sendKey', { upload });
+      return sendPage(reply, 200, ownKeySentPage(pageContext, formToken, isCollected));
     });
   });
 }

@@ -32,7 +32,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   const { shared } = start;
   const pages = composeView(session);
   /** A function, because the address is known only after signing in. */
-  const own = () => ({ address: start.address, domains: shared.domains });
+  const partner = () => ({ address: start.address, domains: shared.domains });
   let uploads = 0;
 
   /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
@@ -67,12 +67,15 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     { kind, about: name }: ComposeForm,
     original: OriginalMessage | null,
   ): Promise<FastifyReply> {
-    const named = original
-      ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, own())]
+    const originalAddresses = original
+      ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, partner())]
       : [];
     const contacts = (await pages.people()).map((person) => person.address);
-    const known = [...contacts, ...named.filter((one) => isOfDomains(one, shared.domains))].map(addressKey);
-    const isKnown = (one: string): boolean => known.includes(addressKey(one));
+    const allowedRecipients = [
+      ...contacts,
+      ...originalAddresses.filter((one) => isOfDomains(one, shared.domains)),
+    ].map(addressKey);
+    const isAllowed = (one: string): boolean => allowedRecipients.includes(addressKey(one));
     const { address } = start;
     let sent = EMPTY_FORM;
     const upload = newUploadId();
@@ -90,7 +93,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       mayBeEmpty: kind === 'forward',
       head(fields) {
         const form = readForm(fields);
-        if (!form || ![...form.to, ...form.cc].every(isKnown) || form.to.length === 0) return 'noRecipient';
+        if (!form || ![...form.to, ...form.cc].every(isAllowed) || form.to.length === 0) return 'noRecipient';
         sent = form;
         return {
           ...{ from: address, to: form.to, cc: form.cc, subject: form.subject, atMs: Date.now() },
@@ -154,12 +157,12 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       try {
         const needsNoOriginal = found !== null || form.kind === 'new';
         if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
-        const shown =
+        const initialValues =
           original && !found && form.kind !== 'new'
-            ? initialForm(form.kind, form.about, original.header, own(), original.replyTo)
+            ? initialForm(form.kind, form.about, original.header, partner(), original.replyTo)
             : form;
         return await pages.show(request, reply, 200, {
-          form: shown,
+          form: initialValues,
           draft: found?.place ?? NO_DRAFT,
           about: original,
         });
@@ -217,9 +220,9 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
       const t = webmailTexts(languageOf(request));
       const notice = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
       const original = await pages.about(request, form);
-      const shown = await pages.show(request, reply, 200, { form, draft: place, about: original, notice });
+      const response = await pages.show(request, reply, 200, { form, draft: place, about: original, notice });
       original?.close();
-      return shown;
+      return response;
     } catch {
       // The disk is full or the server is stopping, so show the form again with the text.
       const error = pages.problem(request, 'unavailableText');

@@ -49,8 +49,8 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
   async function listPage(box: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
     const mailbox = session.mailbox();
     const rows = await mailbox.rows(box);
-    const words = firstValue(query.q).trim();
-    const matches = messageFilter(words);
+    const searchText = firstValue(query.q).trim();
+    const matches = messageFilter(searchText);
     const found = matches && (await mailbox.listed(rows)).filter(({ header }) => matches(header));
     // The index is only a cache, so a failure can be ignored.
     if (found) saveIndex(session).catch(() => {});
@@ -61,7 +61,7 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
     return messageListPage(session.frame(request, box), {
       ...{ box, page, pages, isEmpty: rows.length === 0 },
       messages: found?.slice(from, to) ?? (await mailbox.listed(rows.slice(from, to))),
-      search: found && { words, found: count },
+      search: found && { words: searchText, found: count },
       waiting: box === 'sent' ? await waitingNames(session.parent) : [],
       formToken: session.formToken,
       nowMs: Date.now(),

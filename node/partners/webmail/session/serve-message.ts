@@ -5,7 +5,7 @@ import { safeName } from '#domain/partners/pdf/attachment-name.ts';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { PDF_LABELS, standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
-import type { Frame } from '#node/partners/page-kit/frame.ts';
+import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
@@ -50,15 +50,16 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
     withMessage(session, request, reply, async (message) => {
       const { row, header, newer, older } = message;
       const { name } = row;
-      const frame = session.frame(request, `letters/${name}`);
+      const pageContext = session.frame(request, `letters/${name}`);
       const showsRemoteImages = request.query.pictures === '1';
       const parsed = parseMessage(message.octets);
-      const text = parsed && (await messageParts(parsed, { language: frame.language, showsRemoteImages }));
+      const text =
+        parsed && (await messageParts(parsed, { language: pageContext.language, showsRemoteImages }));
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
       if (isReread && isNew(row)) await parent.call('setNew', { name, is: false });
-      const page = messagePage(frame, {
+      const page = messagePage(pageContext, {
         ...{ name, header, text, showsRemoteImages, newer, older, formToken, ofPdf: session.start.ofPdf },
-        files: parsed && text ? messageFiles(parsed, text, frame.language) : [],
+        files: parsed && text ? messageFiles(parsed, text, pageContext.language) : [],
         fileOf: (picture) => parsed?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
       });
       return sendPage(reply.header('content-security-policy', PAGE_POLICY), 200, page);
@@ -106,7 +107,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
   );
 }
 
-const filesOf = async (parsed: ParsedMessage, language: Frame['language']) =>
+const filesOf = async (parsed: ParsedMessage, language: PageContext['language']) =>
   messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
 
 /** Downloads of the attachments and of the message itself. */
@@ -150,10 +151,10 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   const { charactersMin } = start.shared;
 
-  function form(frame: Frame, problem: PasswordForm['problem']): string {
-    const t = webmailTexts(frame.language);
+  function form(pageContext: PageContext, problem: PasswordForm['problem']): string {
+    const t = webmailTexts(pageContext.language);
     return choosePasswordPage(
-      frame,
+      pageContext,
       { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') },
       { charactersMin, problem, formToken },
     );
@@ -173,12 +174,12 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   app.post<MessageRoute>('/letters/:name/pdf', (request, reply) =>
     withMessage(session, request, reply, async ({ octets, header }, stream) => {
       const fields = request.body as URLSearchParams;
-      const frame = session.frame(request, null);
-      const { language, branding } = frame;
+      const pageContext = session.frame(request, null);
+      const { language, branding } = pageContext;
       const password = fields.get('password') ?? '';
       const problem =
         fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
-      if (problem !== null) return sendPage(reply, 422, form(frame, problem));
+      if (problem !== null) return sendPage(reply, 422, form(pageContext, problem));
       const parsed = parseMessage(octets);
       if (!parsed) return sendNotFound(session, request, reply);
       // Loaded on demand, since it is the largest module and few sessions need it.
@@ -192,7 +193,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
         attachOriginal: false,
         nowMs: Date.now(),
       });
-      if ('refused' in pdf) return sendPage(reply, 422, form(frame, 'odd-character'));
+      if ('refused' in pdf) return sendPage(reply, 422, form(pageContext, 'odd-character'));
       const subject = header.subject || webmailTexts(language)('mailbox.noSubject');
       const name = safeName(`${subject}.pdf`, 'message.pdf');
       return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.pieces));
@@ -200,7 +201,10 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   );
 }
 
-function templateOf({ organisation, logo }: Frame['branding'], language: Frame['language']): PdfTemplate {
+function templateOf(
+  { organisation, logo }: PageContext['branding'],
+  language: PageContext['language'],
+): PdfTemplate {
   const template = standardTemplate(organisation, language);
   const isPicture = logo !== null && /^image\/(?:png|jpeg)$/.test(logo.type);
   return isPicture ? { ...template, logo: Buffer.from(logo.base64, 'base64') } : template;

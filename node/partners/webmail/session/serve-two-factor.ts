@@ -30,24 +30,24 @@ import { formOf, type Session } from './session.ts';
 const ATTEMPTS_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
 
-export interface Step {
+export interface SecondFactorHooks {
   /** Called when both factors have been verified. */
   enter(): Promise<void>;
   readonly next: () => string;
   readonly language: () => Language;
 }
 
-export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, step: Step): void {
+export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hooks: SecondFactorHooks): void {
   const { parent, formToken, start } = session;
   const challenge = randomBytes(32).toString('base64url');
   let attempts = 0;
-  let isEntered = false;
+  let isSignedIn = false;
   let mailed: { readonly code: string; readonly atMs: number; readonly isAway: boolean } | null = null;
 
   async function mailCode(): Promise<NonNullable<typeof mailed>> {
     if (mailed) return mailed;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
-    const isConnected = await parent.call<boolean>('mailCode', { code, language: step.language() });
+    const isConnected = await parent.call<boolean>('mailCode', { code, language: hooks.language() });
     mailed = { code, atMs: Date.now(), isAway: !isConnected };
     return mailed;
   }
@@ -87,22 +87,22 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
   }
 
   app.get('/second', (request, reply) =>
-    isEntered ? reply.redirect(`./${step.next()}`, 303) : show(request, reply, false),
+    isSignedIn ? reply.redirect(`./${hooks.next()}`, 303) : show(request, reply, false),
   );
 
   app.post('/second', async (request, reply) => {
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
-    if (isEntered) return reply.redirect(`./${step.next()}`, 303);
+    if (isSignedIn) return reply.redirect(`./${hooks.next()}`, 303);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
     attempts += 1;
     if (attempts > ATTEMPTS_MAX) return reply.code(403).send();
     const factor = verifyFactor(form);
     if (factor !== null) {
-      isEntered = true;
+      isSignedIn = true;
       if (factor !== session.secondFactor()) await session.setSecondFactor(factor);
-      await step.enter();
-      return reply.redirect(`./${step.next()}`, 303);
+      await hooks.enter();
+      return reply.redirect(`./${hooks.next()}`, 303);
     }
     await parent.call('wrongCode', {});
     if (attempts < ATTEMPTS_MAX) return show(request, reply, true);
@@ -134,8 +134,8 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
       known: factor.passkeys.map(({ id }) => id),
       user: start.publicKey,
     };
-    const frame = session.frame(request, 'account/second');
-    const page = secondFactorPage(frame, factor, passkeyChallenge, formToken, problem);
+    const pageContext = session.frame(request, 'account/second');
+    const page = secondFactorPage(pageContext, factor, passkeyChallenge, formToken, problem);
     return sendPage(reply, problem ? 403 : 200, page);
   }
 
@@ -161,10 +161,14 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     reply: FastifyReply,
     isWrong: boolean,
   ): Promise<FastifyReply> {
-    const frame = session.frame(request, 'account/app');
-    const issuer = frame.branding.organisation || relyingParty().rpId;
+    const pageContext = session.frame(request, 'account/app');
+    const issuer = pageContext.branding.organisation || relyingParty().rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
-    return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
+    return sendPage(
+      reply,
+      isWrong ? 422 : 200,
+      appPage(pageContext, { secret, picture }, formToken, isWrong),
+    );
   }
 
   app.get('/account/second', async (request, reply) => show(request, reply, null));

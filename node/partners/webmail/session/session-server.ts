@@ -35,7 +35,7 @@ import { sealSignIn } from './sign-in-details.ts';
 
 const IDLE_MS = 30 * 60_000;
 /** The timeout for providing the second factor. */
-const HALF_OPEN_MS = 15 * 60_000;
+const SECOND_FACTOR_TIMEOUT_MS = 15 * 60_000;
 /** After this many wrong passwords the session ends, so further guesses must go through the rate-limited sign-in. */
 const GUESSES_MAX = 6;
 const EXIT_DELAY_MS = 500;
@@ -89,10 +89,10 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
     frame(request, returnPath) {
       const language = request.headers[LANGUAGE_HEADER] as Language;
       const root = rootOf(request);
-      const frame = { language, branding: start.shared.looks[language], root, returnPath };
-      if (session.mustChange || mailbox === null) return frame;
-      const nav = start.ofPdf ? html`` : mailboxNav(frame);
-      return { ...frame, more: { nav, sheets: ['mailbox.css'], scripts: ['mailbox.js'] } };
+      const pageContext = { language, branding: start.shared.looks[language], root, returnPath };
+      if (session.mustChange || mailbox === null) return pageContext;
+      const nav = start.ofPdf ? html`` : mailboxNav(pageContext);
+      return { ...pageContext, more: { nav, sheets: ['mailbox.css'], scripts: ['mailbox.js'] } };
     },
     endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
   };
@@ -104,7 +104,7 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
     await parent.call('opened', { about: sealSignIn({ browser, peer }, start.publicKey) });
   }
 
-  let idle = setTimeout(() => process.exit(0), HALF_OPEN_MS);
+  let idle = setTimeout(() => process.exit(0), SECOND_FACTOR_TIMEOUT_MS);
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
   acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {

@@ -2,7 +2,7 @@
 import type { KeyObject } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
-import type { Frame } from '#node/partners/page-kit/frame.ts';
+import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
@@ -38,7 +38,7 @@ export interface Session {
   setPassword(password: string): Promise<void>;
   readonly secondFactor: () => SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
-  frame(request: FastifyRequest, returnPath: string | null): Frame;
+  frame(request: FastifyRequest, returnPath: string | null): PageContext;
   /** Exits once the response has been sent, discarding all plaintext. */
   endAfter(reply: FastifyReply): void;
 }

@@ -57,11 +57,11 @@ export function failedSignIns(path: string): FailedSignIns {
   let timer: NodeJS.Timeout | undefined;
   const runId = randomBytes(8).toString('hex');
   /** Local events only, not replicated ones. The oldest `dropped` entries have been discarded. */
-  const own: Partial<Failures>[] = [];
+  const localEvents: Partial<Failures>[] = [];
   let dropped = 0;
   const remember = (one: Partial<Failures>): void => {
-    if (own.push(one) <= FAILURES_MAX) return;
-    own.shift();
+    if (localEvents.push(one) <= FAILURES_MAX) return;
+    localEvents.shift();
     dropped += 1;
   };
   const write = (): void => {
@@ -90,10 +90,10 @@ export function failedSignIns(path: string): FailedSignIns {
     { free, delayMsMax }: typeof ACCOUNT_LIMITS,
     nowMs: number,
   ): number => {
-    const own = failures.filter((one) => one[column] === name);
-    const last = own.at(-1)?.[0] ?? 0;
-    const beyond = own.length - free;
-    return beyond < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** beyond, delayMsMax) - nowMs;
+    const matching = failures.filter((one) => one[column] === name);
+    const last = matching.at(-1)?.[0] ?? 0;
+    const excess = matching.length - free;
+    return excess < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** excess, delayMsMax) - nowMs;
   };
   const count = (account: string, network: string, nowMs: number): void => {
     const failure: Failures['failures'][number] = [nowMs, account, network];
@@ -120,11 +120,11 @@ export function failedSignIns(path: string): FailedSignIns {
       changed();
     },
     since(last) {
-      const mark = `${runId} ${dropped + own.length}`;
+      const mark = `${runId} ${dropped + localEvents.length}`;
       const [of, number] = last.split(' ');
       const from = Number(number) - dropped;
       if (of !== runId || !(from >= 0)) return { failures, right, mark };
-      const added = own.slice(from);
+      const added = localEvents.slice(from);
       return {
         failures: added.flatMap((one) => one.failures ?? []),
         right: Object.assign({}, ...added.map((one) => one.right)),

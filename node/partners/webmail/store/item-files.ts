@@ -16,7 +16,7 @@ const FILE = /^(.+)\.(\d{1,15})\.sgf$/;
 export class StoreFull extends Error {}
 
 /** A complete temporary file. */
-export interface Draft {
+export interface TempFile {
   readonly path: string;
   readonly sizeBytes: number;
 }
@@ -28,10 +28,10 @@ export interface ItemFiles {
   pathOf(mailbox: string, item: ItemId): string;
   exists(mailbox: string, item: ItemId): boolean;
   /** Writes and syncs a temporary file. Rejects with `StoreFull`, and leaves nothing behind on failure. */
-  write(content: AsyncIterable<Uint8Array>): Promise<Draft>;
+  write(content: AsyncIterable<Uint8Array>): Promise<TempFile>;
   /** Moves the file into the mailbox. It is durable once this resolves. */
-  name(draft: Draft, mailbox: string, item: ItemId): Promise<void>;
-  drop(draft: Draft): void;
+  name(tempFile: TempFile, mailbox: string, item: ItemId): Promise<void>;
+  drop(tempFile: TempFile): void;
   remove(mailbox: string, item: ItemId): void;
   /** The files in a mailbox's folder. */
   list(mailbox: string): Promise<ItemId[]>;
@@ -69,14 +69,14 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
         throw isFull ? new StoreFull((error as Error).message) : error;
       }
     },
-    async name(draft, mailbox, item) {
+    async name(tempFile, mailbox, item) {
       const target = folderOf(mailbox);
       if (!syncedFolders.has(mailbox)) {
         mkdirSync(target, { recursive: true, mode: FOLDER_MODE });
         await itemsSync.sync();
         syncedFolders.add(mailbox);
       }
-      renameSync(draft.path, pathOf(mailbox, item));
+      renameSync(tempFile.path, pathOf(mailbox, item));
       const directory = await open(target, 'r');
       await directory.sync().finally(() => directory.close());
     },

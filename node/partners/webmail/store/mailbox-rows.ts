@@ -52,7 +52,7 @@ export interface ItemRow {
 }
 
 /** Merging keeps the earliest time of each. */
-const MARKS = [
+const STATUS_TIMES = [
   'readAtMs',
   'answeredAtMs',
   'recalledAtMs',
@@ -60,7 +60,7 @@ const MARKS = [
   'endingToldAtMs',
   'goneAtMs',
 ] as const;
-const mark = z.number().optional();
+const optionalTime = z.number().optional();
 
 /** Applies only to received messages. */
 export const isUnread = ({ name, readAtMs }: ItemRow): boolean =>
@@ -82,7 +82,10 @@ export const itemRowSchema: z.ZodType<ItemRow> = z.object({
   about: z.string().regex(SEALED_METADATA).optional(),
   announceAtMs: z.number().optional(),
   newAgain: z.object({ is: z.boolean(), atMs: z.number() }).optional(),
-  ...(Object.fromEntries(MARKS.map((name) => [name, mark])) as Record<(typeof MARKS)[number], typeof mark>),
+  ...(Object.fromEntries(STATUS_TIMES.map((name) => [name, optionalTime])) as Record<
+    (typeof STATUS_TIMES)[number],
+    typeof optionalTime
+  >),
 }) as unknown as z.ZodType<ItemRow>; // An absent mark is omitted, not undefined.
 
 export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
@@ -91,12 +94,12 @@ export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
   owner: ownerRowSchema.optional(),
 }) as unknown as z.ZodType<MailboxRow>; // As above.
 
-const KEY_MARK_CHARS = 16;
-export const keyMark = (publicKey: string): string => publicKey.slice(0, KEY_MARK_CHARS);
+const KEY_PREFIX_CHARS = 16;
+export const keyPrefix = (publicKey: string): string => publicKey.slice(0, KEY_PREFIX_CHARS);
 
 /** False for an item from before the account was given a new key. */
 export const isReadableBy = ({ record }: MailboxRow, { sealedTo }: ItemRow): boolean =>
-  sealedTo === undefined || sealedTo === keyMark(record.publicKey);
+  sealedTo === undefined || sealedTo === keyPrefix(record.publicKey);
 
 /** A later gateway-issued password reopens the mailbox. */
 export const isClosedByOwner = ({ record, owner }: MailboxRow): boolean =>
@@ -114,8 +117,8 @@ export function mergeMailboxRows(known: MailboxRow, other: MailboxRow): MailboxR
 }
 
 function mergeCredentials(known: MailboxRow, other: MailboxRow): MailboxRow {
-  const [series, otherSeries] = [known.record.series, other.record.series];
-  if (series !== otherSeries) return otherSeries > series ? other : known;
+  const [passwordVersion, otherPasswordVersion] = [known.record.series, other.record.series];
+  if (passwordVersion !== otherPasswordVersion) return otherPasswordVersion > passwordVersion ? other : known;
   const chosen = laterOf(known.chosen, other.chosen);
   // Others may know the issued password, so once it is replaced it must not open a stolen disk either.
   const isIssuedLockObsolete = chosen !== null || known.record.lock === null || other.record.lock === null;
@@ -154,8 +157,8 @@ export function mergeItemRows(known: ItemRow, other: ItemRow): ItemRow {
   const base = isSame
     ? greater(contentOf(known), contentOf(other))
     : contentOf(isNewer(known, other) ? other : known);
-  const marks = MARKS.map((name) => [name, earliest(known[name], other[name])] as const);
-  const set = Object.fromEntries(marks.filter(([, atMs]) => atMs !== undefined));
+  const statusTimes = STATUS_TIMES.map((name) => [name, earliest(known[name], other[name])] as const);
+  const set = Object.fromEntries(statusTimes.filter(([, atMs]) => atMs !== undefined));
   const newAgain = laterOf(known.newAgain ?? null, other.newAgain ?? null);
   const merged = { ...base, ...set, ...(newAgain && { newAgain }) };
   return isDeepStrictEqual(merged, known) ? known : merged;

@@ -18,7 +18,7 @@ import {
   isReadableBy,
   isRecalled,
   isUnread,
-  keyMark,
+  keyPrefix,
   type MailboxRow,
   mergeItemRows,
   mergeMailboxRows,
@@ -149,12 +149,12 @@ export class MailboxStore {
       await this.mergeItem(mailbox, { ...item, sizeBytes: known.sizeBytes });
       return;
     }
-    const draft = await this.#files.write(content);
+    const tempFile = await this.#files.write(content);
     await this.#serialise(itemKey(mailbox, item.name), async () => {
-      const row = { ...item, sizeBytes: draft.sizeBytes };
+      const row = { ...item, sizeBytes: tempFile.sizeBytes };
       const current = await this.item(mailbox, item.name);
-      if (current && !this.isWanted(mailbox, current, row)) this.#files.drop(draft);
-      else await this.#files.name(draft, mailbox, item);
+      if (current && !this.isWanted(mailbox, current, row)) this.#files.drop(tempFile);
+      else await this.#files.name(tempFile, mailbox, item);
       await this.mergeItem(mailbox, row);
     });
   }
@@ -188,10 +188,10 @@ export class MailboxStore {
 
   /** Expired items, and tombstones that are due for removal. */
   async due(nowMs: number, limit: number): Promise<MailboxItem[]> {
-    const marks = await this.#rows.keys('due/', dueMark(nowMs, ''), limit);
+    const indexKeys = await this.#rows.keys('due/', dueIndexKey(nowMs, ''), limit);
     const found = await Promise.all(
-      marks.map(async (mark) => {
-        const [, , , mailbox = '', ...name] = mark.split('/');
+      indexKeys.map(async (indexKey) => {
+        const [, , , mailbox = '', ...name] = indexKey.split('/');
         return { mailbox, row: await this.item(mailbox, name.join('/')) };
       }),
     );
@@ -256,7 +256,7 @@ export class MailboxStore {
     const isWritten = !item.name.startsWith('m.') && item.edition === undefined;
     return {
       ...item,
-      ...(owner && { sealedTo: keyMark(owner.record.publicKey) }),
+      ...(owner && { sealedTo: keyPrefix(owner.record.publicKey) }),
       ...(isWritten && { edition: randomBytes(8).toString('hex') }),
     };
   }
@@ -279,7 +279,7 @@ function endProcess(error: Error): void {
   });
 }
 
-const dueMark = (atMs: number, key: string): string =>
+const dueIndexKey = (atMs: number, key: string): string =>
   `due/${String(Math.max(0, Math.ceil(atMs))).padStart(TIME_DIGITS, '0')}/${key}`;
 
 function derive(key: string, row: unknown): Derived {
@@ -288,11 +288,11 @@ function derive(key: string, row: unknown): Derived {
   if (goneAtMs === undefined)
     return {
       tallies: { items: 1, itemsBytes: sizeBytes },
-      marks: expiresAtMs === null ? [] : [dueMark(expiresAtMs + EXPIRY_GRACE_MS, key)],
+      marks: expiresAtMs === null ? [] : [dueIndexKey(expiresAtMs + EXPIRY_GRACE_MS, key)],
     };
   const untilMs =
     expiresAtMs === null
       ? goneAtMs + TOMBSTONE_WITHOUT_EXPIRY_MS
       : Math.max(goneAtMs, expiresAtMs) + TOMBSTONE_MS;
-  return { tallies: {}, marks: [dueMark(untilMs, key)] };
+  return { tallies: {}, marks: [dueIndexKey(untilMs, key)] };
 }

@@ -15,7 +15,7 @@ const NAME = /^[A-Za-z0-9._-]{1,200}$/;
 const SUFFIX = '.sgf';
 const HOLDER_SUFFIX = '.holder';
 /** Long after the other gateways have taken over everything that it had accepted. */
-const SILENT_MS = 600_000;
+const RESERVATION_TIMEOUT_MS = 600_000;
 
 export interface Outbox {
   /** Oldest first, since names start with a timestamp. */
@@ -64,7 +64,8 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
       if (!NAME.test(name) || !exists(name)) return null;
       const holder = readTextIfExists(holderOf(name));
       if (holder === gateway) return pathOf(name);
-      if (holder !== null && nowMs() - (lastSeenMs.get(holder) ?? startedAtMs) < SILENT_MS) return null;
+      if (holder !== null && nowMs() - (lastSeenMs.get(holder) ?? startedAtMs) < RESERVATION_TIMEOUT_MS)
+        return null;
       writeDurable(holderOf(name), gateway);
       return pathOf(name);
     },
@@ -88,10 +89,10 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
     },
     whenTaken: (name, withinMs) =>
       new Promise((resolve) => {
-        const end = (isTaken: boolean): void => {
+        const end = (isCollected: boolean): void => {
           clearTimeout(timer);
           waiting.delete(waiter);
-          resolve(isTaken);
+          resolve(isCollected);
         };
         const waiter = { name, end: () => end(true) };
         const timer = setTimeout(() => end(false), withinMs);

@@ -227,8 +227,8 @@ export class RowStore {
     for (const [name, size] of Object.entries(before.tallies)) tallies[name] = (tallies[name] ?? 0) - size;
     for (const [name, size] of Object.entries(after.tallies)) tallies[name] = (tallies[name] ?? 0) + size;
     tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (known ? 1 : 0);
-    for (const mark of before.marks) batch.set(mark, undefined);
-    for (const mark of after.marks) batch.set(mark, 1);
+    for (const indexKey of before.marks) batch.set(indexKey, undefined);
+    for (const indexKey of after.marks) batch.set(indexKey, 1);
     if (known) batch.set(changeKey(known.number), undefined);
     if (stored) batch.set(changeKey(stored.number), key);
     batch.set(key, stored);

@@ -3,7 +3,7 @@
 import { seatsConcern } from '#domain/users/seats.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { needOf } from '#node/host/supervisor/process-table.ts';
+import { mailFlowRoleOf } from '#node/host/supervisor/process-table.ts';
 import type { GatewayStatus } from './status-types.ts';
 import { webmailAlerts } from './webmail-health.ts';
 
@@ -33,7 +33,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   const raise = (...args: Parameters<typeof createAlert>): void => void alerts.push(createAlert(...args));
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
-      raise(needOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
+      raise(mailFlowRoleOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
     } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
   if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });
@@ -127,7 +127,7 @@ const isFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.fr
 /** Whether the gateway accepts and processes mail, for load balancers. It does so without a quorum too, using the last known policy. */
 export function isReady(status: GatewayStatus): boolean {
   const up = status.processes
-    .filter(({ name }) => needOf(name) === 'accept')
+    .filter(({ name }) => mailFlowRoleOf(name) === 'accept')
     .every((p) => p.state === 'ready');
   const { cluster, copies } = status;
   if (cluster?.condition === 'no-second-copy' || cluster?.condition === 'cut-off') return false;

@@ -11,7 +11,12 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
-import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
+import {
+  isProcessEnabled,
+  isUp,
+  PROCESS_NAMES,
+  type ProcessName,
+} from '#node/host/supervisor/process-table.ts';
 import { type PipelineState, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import { lastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { expiringSoon, listExpiries } from '#node/pki/ca/expiries.ts';
@@ -48,7 +53,7 @@ export function statusService(
   );
   return {
     async status(options): Promise<GatewayStatus> {
-      const names = PROCESS_NAMES.filter((name) => isWanted(name, settings, layout));
+      const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
       const processes = await Promise.all(
         names.map(async (name): Promise<ProcessStatus> => {
           const detail = await faultOf(name, options?.quietly ?? false);
@@ -97,7 +102,7 @@ export function statusService(
         seats: deps.models.people.seats(),
         directories: directoryProblems(deps.models.directories.all(), Date.now()),
         authorities: authorityConcerns(deps.models.authorities, Date.now()),
-        copies: isWanted('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
+        copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
         limits: limitRows(deps.models.connectionPolicy.limits, settings).filter(({ from }) => from === 'log'),
         listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
           name,

@@ -6,7 +6,7 @@ import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
-import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
+import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -124,7 +124,7 @@ export class BackupRunner {
     const { restored } = this.#deps.layout;
     const text = readTextIfExists(restored);
     if (text === null) return;
-    const { name, atMs, withMail } = JSON.parse(text) as RestoreNote;
+    const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
     const by = { ...this.#system('sealgate restore'), requestId: `restore|${name}|${atMs}` };
     const command = { type: 'NoteRestore', withMail, at: atMs } as const;
     await perform(this.#deps, backupDecider, backupStream(name), command, by);

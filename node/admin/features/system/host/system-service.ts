@@ -6,7 +6,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
-import { isWanted } from '#node/host/supervisor/process-table.ts';
+import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import type { RecordDeps } from './action-record.ts';
 import { machineState, runHostAction } from './local-host.ts';
 import { type MachineRequest, type MachineRow, type MachineState, machineRequest } from './system-types.ts';
@@ -36,7 +36,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
   const { settings, layout, cluster, others } = deps;
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
-    if (!isWanted('peer', settings, layout)) return [];
+    if (!isProcessEnabled('peer', settings, layout)) return [];
     const timeout = wait(MEMBERS_WAIT_MS, null, { ref: false });
     const view = await Promise.race([cluster.view().catch(() => null), timeout]);
     return view?.members.filter(({ node, role }) => node !== view.self && role !== 'witness') ?? [];

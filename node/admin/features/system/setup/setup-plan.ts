@@ -13,7 +13,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { isWanted } from '#node/host/supervisor/process-table.ts';
+import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { readAuthority } from '#node/pki/ca/own-authority.ts';
@@ -109,7 +109,7 @@ export async function currentAuthority(deps: ServiceDeps) {
   const root = await readAuthority(deps);
   const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
   // In a cluster, other gateways may already have sent mail.
-  const isUnknownOutside = settings.tryOut && !isWanted('peer', settings, layout);
+  const isUnknownOutside = settings.tryOut && !isProcessEnabled('peer', settings, layout);
   return {
     name: value(OID.commonName),
     organization: value(OID.organizationName),

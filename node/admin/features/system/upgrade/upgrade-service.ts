@@ -14,7 +14,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
-  commonOffers,
+  commonVersions,
   drainModeOf,
   lacksVersion,
   obstaclesIn,
@@ -207,7 +207,7 @@ function upgradeService(
 
 function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;
-  const offers = commonOffers(survey);
+  const offers = commonVersions(survey);
   const version = wanted ?? offers.at(-1) ?? '';
   const turns = upgradeOrder(survey, version);
   const lacks = version === '' ? [] : turns.map((member) => lacksVersion(member, version));

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import {
-  commonOffers,
+  commonVersions,
   type GatewayFacts,
   lacksVersion,
   outdatedGateways,
@@ -239,6 +239,6 @@ describe('the turns of an upgrade', () => {
     const [a, b] = two();
     Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
     b.facts.offers = ['1.5', '2.0', '3.0'];
-    assert.deepEqual(commonOffers(surveyOf([a, b])), ['2.0', '3.0']);
+    assert.deepEqual(commonVersions(surveyOf([a, b])), ['2.0', '3.0']);
   });
 });

@@ -5,9 +5,9 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { MessageBuilder, type MessageHead } from '#node/partners/page-kit/message-builder.ts';
+import { type HeaderFields, MessageBuilder } from '#node/partners/page-kit/message-builder.ts';
 
-const head: MessageHead = {
+const head: HeaderFields = {
   from: 'patient@mail.example',
   to: ['doctor@clinic.example'],
   cc: [],
@@ -24,7 +24,7 @@ interface UploadedFile {
   readonly pieces: readonly Uint8Array[];
 }
 
-function mailOf(changes: Partial<MessageHead>, message: string, files: readonly UploadedFile[]) {
+function mailOf(changes: Partial<HeaderFields>, message: string, files: readonly UploadedFile[]) {
   const mail = new MessageBuilder('b0undary');
   const parts = [mail.begin({ ...head, ...changes }, message)];
   for (const { name, type, pieces } of files) {
