@@ -1,6 +1,7 @@
 /**
  * The log export format: self-describing JSON lines that people can read and any program can verify. It is specified in
- * docs/reference/audit-export.md.
+ * docs/reference/audit-export.md. A `generation` is the life of one etcd cluster; it increases when a lost majority is
+ * recovered.
  *
  *   {"format":"sealgate-log-export","version":1,"clusterId":…,"keys":{node: raw Ed25519 base64url}}
  *   {"event":{…}}                             one per line, in order

@@ -36,7 +36,7 @@ interface PendingDisclosure {
   readonly meta: CommandMeta;
 }
 
-/** Idempotent per request. */
+/** Idempotent per request. A draft is an event that has no position in the log yet. */
 function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclosure): Promise<void> {
   const draft = draftOf(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
   return appendWithRetry(ledger, [draft], 'any');

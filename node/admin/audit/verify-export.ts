@@ -71,6 +71,7 @@ class ExportCheck {
   #keys: KeyRing = () => null;
   #line = 0;
   #position: Position = 0n;
+  /** Increases when a cluster recovers from a lost majority, and never decreases. */
   #generation = 1;
   #hash: Uint8Array = NO_HASH;
   #checkpoints = 0;

@@ -38,6 +38,7 @@ export type JobMessage =
   | { readonly kind: 'begun' }
   /** The whole backup has been written to standard output, which is now closed. */
   | { readonly kind: 'written' }
+  /** The restore test has passed. */
   | { readonly kind: 'proved'; readonly proof: RestoreTestResult }
   | { readonly kind: 'problem'; readonly problem: string };
 

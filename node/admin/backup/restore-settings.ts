@@ -1,5 +1,6 @@
 /**
- * Restores `sealgate.yaml` from an unpacked backup, along with the files that it references.
+ * Restores `sealgate.yaml` from an unpacked backup, along with the files that it references. The manifest lists the
+ * referenced files under `named`.
  *
  * A backup never controls where a file is written. A referenced file that already exists here with the same content
  * stays in place. Any other goes into a new folder next to the settings, and its setting is updated.

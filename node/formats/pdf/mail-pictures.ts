@@ -16,6 +16,7 @@ export const PICTURES_MAX = 300;
 const DATA = /^data:image\/[\w.+-]+;base64,/i;
 
 export class MailPictures {
+  /** The parts that appear on a page. */
   readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
   readonly #read = new Map<MimeEntity | string, PdfImage | null>();

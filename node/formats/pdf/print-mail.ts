@@ -123,6 +123,7 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
 /** Assigns the message's images the names by which the page requests them. */
 class PagePictures {
   readonly all: PrintPicture[] = [];
+  /** The parts that appear on a page. */
   readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
   readonly #known = new Map<MimeEntity, string | null>();

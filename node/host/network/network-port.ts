@@ -10,6 +10,7 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { NetworkChange } from './network-change.ts';
 import type { NetworkState } from './read-network.ts';
 
+/** A change that is rolled back unless it is confirmed in time. */
 export interface Trial {
   readonly id: string;
   readonly change: NetworkChange;
@@ -21,7 +22,7 @@ export interface Trial {
 
 export interface EndedTrial {
   readonly id: string;
-  /** Every value except `kept` means that the change was rolled back. */
+  /** `kept`: confirmed. Every other value is a reason for a rollback; `asked` means that an operator requested it. */
   readonly end: 'kept' | 'asked' | 'not-confirmed' | 'interrupted' | 'failed';
   readonly problem: string;
   readonly atMs: number;
@@ -37,6 +38,7 @@ export interface NetworkDaemon {
   trials(): Promise<Trials>;
   /** Resolves before anything changes, so that the response can still be delivered. Only one trial runs at a time. */
   begin(request: { id: string; change: NetworkChange; seconds: number }): Promise<void>;
+  /** Confirms the change. */
   keep(request: { id: string }): Promise<void>;
   /** Like `begin`, resolves before anything changes. */
   undo(request: { id: string }): Promise<void>;

@@ -16,9 +16,9 @@ import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { isLocked } from './process-lock.ts';
 
 interface ProcessRow {
-  /** Which part of mail flow stops without it. Readiness requires every `accept` process. */
+  /** Which part of mail flow stops without it (`beside`: none). Readiness requires every `accept` process. */
   readonly need: 'accept' | 'deliver' | 'beside';
-  /** If absent, it always runs. */
+  /** Whether it is enabled. If absent, it always runs. */
   isWanted?(settings: Settings, layout: Layout): boolean;
   /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
   readonly permissions: ((settings: Settings, layout: Layout) => string[]) | null;

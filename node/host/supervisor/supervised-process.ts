@@ -27,7 +27,7 @@ export interface SupervisedProcess {
   readonly served: Promise<void>;
   /**
    * Resolves with null once it is ready, or with the problem; restarts continue either way. With `keepRetrying`, an
-   * invalid setting does not end the wait, since it may still be corrected. Only the first run uses `justRead`; later
+   * invalid setting does not end the wait, since it may still be corrected. Only the first run uses `initialSettings`; later
    * runs read the file, because it or the program may have changed.
    */
   start(keepRetrying: boolean, initialSettings?: Settings): Promise<string | null>;

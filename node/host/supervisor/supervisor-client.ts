@@ -35,7 +35,7 @@ export type RestartResponse =
   | RestartReport
   /** Nothing changed: the file is invalid, the process is not enabled, or the supervisor did not respond. */
   | { readonly kind: 'refused'; readonly problem: string }
-  /** Nothing changed: there is no supervisor. */
+  /** Nothing changed: there is no supervisor, and each process is a separate service unit. */
   | { readonly kind: 'units'; readonly problem: string };
 
 /** A file's previous contents. `text` is null if it did not exist. */

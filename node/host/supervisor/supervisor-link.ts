@@ -15,6 +15,7 @@ export const SETTINGS_FOLLOW_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
 export type StartResult = 'ready' | { readonly problem: string };
 
 export interface UnitRequest {
+  /** Whether log lines must pass through the supervisor. */
   readonly forwards: boolean;
   readonly settings: Settings | null;
 }

@@ -29,7 +29,7 @@ export interface FolderRights {
   readonly pass?: readonly Principal[];
   /** May use its files but not enter it: the files move to another folder, or are sockets with a known name. */
   readonly use?: readonly Principal[];
-  /** Matches the names of files created with SHOWN_MODE. */
+  /** Matches the names of world-readable files, which are created with SHOWN_MODE. */
   readonly shown?: RegExp;
   /** Excluded from backups. */
   readonly isLeftOut?: true;

@@ -32,6 +32,7 @@ export interface SurveyedMember {
   readonly facts: GatewayFacts | null;
 }
 
+/** The current state of all members. */
 export interface Survey {
   readonly members: readonly SurveyedMember[];
   /** A sentence describing another membership operation in progress, or empty. */

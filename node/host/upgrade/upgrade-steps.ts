@@ -7,6 +7,7 @@ import { drainModeOf, lacksVersion, obstaclesIn, type Survey } from './gateway-f
 import type { Installer } from './installer.ts';
 
 export type StepOutcome =
+  /** `way` says how this gateway is drained and installed. */
   | { readonly kind: 'done'; readonly way?: UpgradeMode }
   /** Becomes a failure if it persists. */
   | { readonly kind: 'waits'; readonly why: string }
@@ -19,6 +20,7 @@ export interface StepPorts {
   readonly node: string;
   readonly version: string;
   readonly installer: Installer;
+  /** The current state of all members. */
   survey(): Promise<Survey>;
   /** Starts the drain if necessary. Returns `done` once no message is in progress here. */
   drain(way: DrainMode, upgrade: Upgrade): Promise<StepOutcome>;

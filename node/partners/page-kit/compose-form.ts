@@ -39,7 +39,7 @@ export interface ComposeFormProps {
   readonly above?: Html;
   /** Inserted after the send button. */
   readonly below?: Html;
-  /** The URL at which the script saves a draft, and the status texts that it then shows. */
+  /** `place` is the URL at which the script saves a draft. It then shows `kept`, or `apart` after an edit conflict. */
   readonly draft?: { readonly place: string; readonly kept: string; readonly apart: string };
 }
 

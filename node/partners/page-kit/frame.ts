@@ -10,6 +10,7 @@ import type { Branding } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
 import { formatTimestamp, pageTexts } from './texts.ts';
 
+/** What the layout needs to know about one page. */
 export interface PageContext {
   readonly language: Language;
   readonly branding: Branding;

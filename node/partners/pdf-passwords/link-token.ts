@@ -1,5 +1,6 @@
 /**
- * The tokens in PDF mail links. Each is sealed by the cluster, bound to one pair and one message, and has an expiry.
+ * The tokens in PDF mail links. Each is sealed by the cluster, bound to one pair and one message, and has an expiry. A
+ * pair is one sender and one recipient, who share a PDF password.
  *
  * The URL reveals nothing, and a token cannot be forged or altered.
  */

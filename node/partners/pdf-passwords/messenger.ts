@@ -1,5 +1,6 @@
 /**
- * Passes a generated password to an external messenger (SMS, post) in a signed request, through the `fetch` process.
+ * Passes a generated password to an external messenger (SMS, post) in a signed request, through the `fetch` process. One
+ * such request is called an order.
  *
  * The request is a JSON POST with `Sealgate-Timestamp` (Unix seconds), `Sealgate-Order` (the same for the same
  * password, so that repeats can be detected) and `Sealgate-Signature` (Ed25519 over `timestamp.order.body`, in

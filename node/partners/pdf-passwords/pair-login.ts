@@ -1,6 +1,6 @@
 /**
  * Signs a partner in to the portal with a pair's password: records the attempt, has `keys` compare the password, and
- * records the success.
+ * records the success. A pair is one sender and one recipient, who share a PDF password.
  *
  * Lockouts of the pair and of the network address are in the event log, so they apply on every gateway. An unknown pair
  * is indistinguishable from a wrong password. Rejects with the errors of `keys` and the event log (with `no-quorum`,

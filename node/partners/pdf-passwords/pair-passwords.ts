@@ -1,6 +1,6 @@
 /**
- * Generates, sets and registers the passwords of sender and recipient pairs, using the event log and the `keys`
- * process.
+ * Generates, sets and registers the passwords of sender and recipient pairs, using the event log and the `keys` process.
+ * Each pair shares one PDF password.
  *
  * A secret is sealed for the version that its event will have, so each retry on a changed stream seals it again. The
  * loser of a race for a new pair uses the winner's password. Event ids derive from the caller's request (a message's

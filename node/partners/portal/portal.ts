@@ -1,4 +1,7 @@
-/** The dependencies and helpers that the portal's routes share. */
+/**
+ * The dependencies and helpers that the portal's routes share. A `frame` holds the language, branding and paths of a
+ * page.
+ */
 
 import type { FastifyRequest } from 'fastify';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
@@ -21,7 +24,7 @@ export interface Portal extends PortalDeps {
   readonly cookies: Cookies;
 }
 
-/** The frame of a page without an organisation's branding. */
+/** The context of a page without an organisation's branding. */
 export function unbrandedPageContext(portal: Portal, request: FastifyRequest): PageContext {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
   return { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };

@@ -1,4 +1,7 @@
-/** The portal's two entry points: a PDF's link, which asks for the pair's password, and an invitation's link for choosing one. */
+/**
+ * The portal's two entry points: a PDF's link, which asks for the pair's password, and an invitation's link for choosing
+ * one. A pair is one sender and one recipient, who share a PDF password.
+ */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
@@ -37,7 +40,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     return reply.redirect(`${root}letter/${messageKey}/reply`, 303);
   }
 
-  /** Returns the opened link with its frame, or sends an error page and returns null. */
+  /** Returns the opened link with its page context, or sends an error page and returns null. */
   async function open(
     request: FastifyRequest<LinkRoute>,
     reply: FastifyReply,

@@ -1,4 +1,7 @@
-/** The routes for a signed-in partner: reply, earlier replies, password change and sign-out. */
+/**
+ * The routes for a signed-in partner: reply, earlier replies, password change and sign-out. A `frame` holds the
+ * language, branding and paths of a page.
+ */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { replySubject } from '#domain/mail/reply-subject.ts';

@@ -23,7 +23,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const spool = await SpoolWriter.open({
     incoming: layout.portalIncoming,
     ready: layout.portalReady,
-    spare: layout.portalSpare,
+    spare: layout.portalSpare, // Finished files, kept for reuse.
     publicKey: await spoolPublicKey(layout.spoolPublicKey),
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) =>

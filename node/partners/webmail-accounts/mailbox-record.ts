@@ -1,4 +1,7 @@
-/** The account record that webmail servers hold, and how changes reach them without a message. */
+/**
+ * The account record that webmail servers hold, and how changes reach them without a message. Its `lock` is the
+ * mailbox's private key, encrypted with the password.
+ */
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
@@ -23,7 +26,7 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
   const hasOwnPassword = account.chosenAt !== null;
   return {
     ...{ v: 1, mailbox: name, publicKey, language, isClosed, changes: version },
-    // A higher `series` invalidates the password that the server has.
+    // `series` is the password version. A higher one invalidates the password that the server has.
     series: isClosed ? (unpublishedVersion ?? version) : passwordVersion,
     lock: isClosed || hasOwnPassword ? null : encryptedPrivateKey,
     ...(twoFactorRemovedVersion > 0 && { secondRemoved: twoFactorRemovedVersion }),

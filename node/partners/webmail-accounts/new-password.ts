@@ -1,6 +1,6 @@
 /**
- * Opens webmail accounts and resets their passwords. `keys` generates each password and seals it for the version that
- * its event will have. A reset keeps the mailbox key, so no mail is lost.
+ * Opens webmail accounts and resets their passwords. `keys` generates each password and seals it for the version that its
+ * event will have. A reset keeps the mailbox key, so no mail is lost. A `lock` is that key, encrypted with the password.
  */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';

@@ -1,6 +1,7 @@
 /**
- * The webmail server's handlers for one session's calls. They update the store and notify the gateways without seeing
- * any plaintext.
+ * The webmail server's handlers for one session's calls. They update the store and notify the gateways without seeing any
+ * plaintext. A note is an event that this server reports to the gateways (protocol/notes.ts). In a row, `about` is
+ * encrypted metadata, `series` the password version and `second` the second factor.
  */
 
 import { expiredUnreadNote } from './note-writer.ts';
@@ -55,7 +56,7 @@ export function mailboxCalls(
         if (current[`${what}AtMs`] !== undefined || isRecalled(current)) return current;
         const { about } = current;
         try {
-          // Write the note before the mark. After a crash it is sent twice, which the gateways tolerate.
+          // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
           if (notifies) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
         } catch (error) {
           fault = error; // Fail only this call; throwing here would break the store.

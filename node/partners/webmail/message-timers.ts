@@ -1,10 +1,11 @@
 /**
  * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
  * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
- * owner closed the mailbox are deleted too, because nobody can read them.
+ * owner closed the mailbox are deleted too, because nobody can read them. A note is an event reported to the gateways
+ * (protocol/notes.ts).
  *
  * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept
- * in memory; all rows are read once a day to find the next ones. A note is written before its mark, so after a crash it is
+ * in memory; all rows are read once a day to find the next ones. A note is written before its row is updated, so after a crash it is
  * sent twice, which the gateways tolerate.
  */
 
@@ -34,7 +35,7 @@ const LOOKAHEAD_MS = 2 * DAY_MS;
 /** By then, a server that was offline has reported whether the message was read there. */
 const RECALL_MS = DAY_MS;
 /**
- * How long messages stay in a mailbox that its owner has closed. By then the other server has replicated its marks, or a
+ * How long messages stay in a mailbox that its owner has closed. By then the other server has replicated its rows, or a
  * new password.
  */
 const CLOSED_MS = 600_000;

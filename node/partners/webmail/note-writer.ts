@@ -1,4 +1,4 @@
-/** Writes notes for the gateways to the outbox. A note is durable when the call returns. */
+/** Writes notes (events that the gateways collect) to the outbox. A note is durable when the call returns. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { writeSynced } from '#node/platform/files/write-durable.ts';
@@ -11,7 +11,7 @@ import type { Outbox } from './store/outbox.ts';
 
 export type WriteNote = (note: Note) => void;
 
-/** The note for a message that is deleted unread, since its sender believes that it arrived. */
+/** The note for a message that is deleted unread, so that its sender is notified. `about` is its encrypted metadata. */
 export const expiredUnreadNote = (mailbox: string, { name, about }: ItemRow, atMs: number): Note => ({
   ...{ note: 'ended', mailbox, item: name, atMs },
   ...(about && { about }),

@@ -23,7 +23,7 @@ export function messageRecaller(
     }
     const found: RecallFinding =
       row.readAtMs !== undefined ? 'read' : row.recalledAtMs !== undefined ? 'unread' : 'gone';
-    const { about } = row;
+    const { about } = row; // The message's encrypted metadata.
     writeNote({ note: 'recalled', mailbox, item: name, atMs, server, found, ...(about && { about }) });
   };
 }

@@ -12,10 +12,12 @@ export interface Session {
   readonly id: string;
   readonly mailbox: string;
   readonly network: string;
+  /** How the front end reaches the session process. */
   readonly begun: SessionHandle;
   readonly process: SessionChild['child'];
-  /** The series of the password that opened it. */
+  /** The version of the password that opened it. */
   series: number;
+  /** When the partner chose that password, or 0 if the gateway issued it. */
   chosenAtMs: number;
   /** The mailbox record's `secondRemoved` when the session started. */
   readonly afterRemoval: number;

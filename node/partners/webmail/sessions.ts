@@ -1,6 +1,7 @@
 /**
- * Manages a webmail server's sessions. Each sign-in gets its own process, which holds one mailbox's key for its
- * lifetime and can read only that mailbox's files.
+ * Manages a webmail server's sessions. Each sign-in gets its own process, which holds one mailbox's key for its lifetime
+ * and can read only that mailbox's files. In a mailbox's row, `series` is the password version, `lock` the
+ * password-encrypted key, and `chosen` the partner's own password.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -49,7 +50,7 @@ export function startSessions(deps: SessionDeps): Sessions {
   const prestart = (): SessionChild => startSessionChild(context);
   let prestarted = prestart();
 
-  /** A spare that died while waiting is replaced. */
+  /** A prestarted process that died while waiting is replaced. */
   function takePrestarted(): SessionChild {
     const taken =
       prestarted.child.exitCode === null && prestarted.child.signalCode === null ? prestarted : prestart();

@@ -19,6 +19,7 @@ export interface ComputedStyle {
   readonly align: Align;
   readonly direction: Direction;
   readonly lineHeight: number;
+  /** `white-space: pre` and similar values. */
   readonly keepsSpace: boolean;
   /** `nowrap`: an amount and its currency stay together. */
   readonly keepsTogether: boolean;
@@ -39,6 +40,7 @@ export interface ComputedStyle {
   readonly background: Colour | null;
   readonly width: Width;
   readonly verticalAlign: string;
+  /** `border-collapse: collapse`. */
   readonly collapses: boolean;
 }
 

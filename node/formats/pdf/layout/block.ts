@@ -1,4 +1,7 @@
-/** Measures blocks and lays them out as strips of a given width. Tables are in `table.ts`. */
+/**
+ * Measures blocks and lays them out as strips of a given width. Tables are in `table.ts`. A strip is a horizontal slice
+ * of content; pages break only between strips.
+ */
 
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';

@@ -1,4 +1,4 @@
-/** Computes box widths, and draws background, border and padding around strips. */
+/** Computes box widths, and draws background, border and padding around strips (horizontal slices of content). */
 import type { BoxStyle, Width } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';

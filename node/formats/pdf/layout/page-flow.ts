@@ -1,4 +1,4 @@
-/** Places strips on pages. */
+/** Places strips (horizontal slices of content that cannot be split) on pages. */
 
 import type { Sides } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';

@@ -1,4 +1,4 @@
-/** Lays out tables as strips. Each row is one strip, unless it is too tall; then it is split where no line of text is cut. */
+/** Lays out tables as strips (horizontal slices of content). Each row is one strip, unless it is too tall; then it is split where no line of text is cut. */
 
 import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';

@@ -31,7 +31,7 @@ export interface ForeignPage {
   readonly content: Uint8Array;
 }
 
-/** A marked-content sequence on a page. */
+/** A marked-content sequence on a page. `mark` is its MCID. */
 export interface ForeignMark {
   readonly page: number;
   readonly mark: number;

@@ -122,6 +122,7 @@ export interface Picture {
   readonly width: number;
   readonly height: number;
   readonly alt: string;
+  /** Its horizontal alignment. */
   readonly place: 'left' | 'center' | 'right';
 }
 

@@ -13,6 +13,7 @@ export type Tag = (typeof CONTENT_TAGS)[number] | 'Link';
 
 interface Leaf {
   readonly page: number;
+  /** The marked-content identifier (MCID). */
   readonly mark: number;
   /** The form that contains the mark, if it is not in the page's own content. */
   readonly form?: TaggedForm;

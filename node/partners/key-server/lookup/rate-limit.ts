@@ -55,7 +55,7 @@ export type LookupResult<T> =
   | { readonly kind: 'too-many'; readonly waitMs: number };
 
 /**
- * `client` is the requester's IP address. `query` finds a user or key, and `wanted` selects the requested part; both
+ * `client` is the requester's IP address. `query` finds a user or key, and `select` selects the requested part; both
  * return null for none. Requesting the OpenPGP key of a user who has only a certificate does not count as a guess.
  */
 export interface Lookup {

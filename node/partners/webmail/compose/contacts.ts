@@ -1,4 +1,7 @@
-/** The contacts that a partner can write to: the organisation's users who have written to them. Pure. */
+/**
+ * The contacts that a partner can write to: the organisation's users who have written to them. Pure. A header's `writer`
+ * is the sender's address.
+ */
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
 export interface Contact {

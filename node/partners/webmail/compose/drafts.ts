@@ -19,6 +19,7 @@ export interface DraftRef {
 
 export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 
+/** `place` identifies a draft and its version. */
 export interface Drafts {
   /** Newest first. */
   list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;

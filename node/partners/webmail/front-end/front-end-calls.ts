@@ -26,7 +26,7 @@ export interface FrontEndConfig {
 
 export interface FrontEndCalls {
   start(params: Record<never, never>): FrontEndConfig;
-  /** Returns null if no gateway has connected yet. */
+  /** The branding (`looks`) and the key that derives mailbox names. Null if no gateway has connected yet. */
   shared(params: Record<never, never>): Pick<SharedSettings, 'looks' | 'nameKey'> | null;
   /** Starts a session even for a nonexistent account, which no password can then open. */
   begin(params: {

@@ -19,6 +19,7 @@ const SUBMISSIONS_MAX = 500;
 
 const pollQuerySchema = z.object({
   gateway: z.string().min(1).max(100),
+  /** The cursor from the previous response. */
   mark: z.string().max(100).default(''),
 });
 

@@ -146,7 +146,7 @@ ${accountNav(pageContext, formToken)}`,
   );
 }
 
-/** `isTaken`: a gateway has collected it. */
+/** `isCollected`: a gateway has collected it. */
 export function ownKeySentPage(pageContext: PageContext, formToken: string, isCollected: boolean): string {
   const t = webmailTexts(pageContext.language);
   return page(

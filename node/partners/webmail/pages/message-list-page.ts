@@ -12,6 +12,7 @@ import { accountNav } from './navigation.ts';
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 export interface MessageList {
+  /** The folder that is listed. */
   readonly box: Folder;
   readonly messages: readonly ListedMessage[];
   /** Starts at 1. */

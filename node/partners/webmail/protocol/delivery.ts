@@ -23,13 +23,13 @@ export const mailboxRecordSchema = z.strictObject({
   mailbox: z.string().regex(MAILBOX_NAME),
   /** Raw X25519, base64url. If it changes, the existing messages become unreadable. */
   publicKey: z.string().regex(/^[\w-]{43}$/),
-  /** Increases with each gateway-issued password, which replaces any that the partner chose, and when the account is closed. */
+  /** The password version. Increases with each gateway-issued password, which replaces the partner's own, and on closure. */
   series: z.number().int().positive(),
   /** The private key encrypted with that password, or null once the partner has chosen another. */
   lock: passwordLockSchema.nullable(),
   /** Signing in is blocked. */
   isClosed: z.boolean(),
-  /** Increases with each change to the account. Within a series, the higher value wins. */
+  /** Increases with each change to the account. Within a password version, the higher value wins. */
   changes: z.number().int().nonnegative(),
   language: z.enum(LANGUAGES),
   /** The mailbox holds messages that were sent as PDFs. It opens with the PDF's password, which cannot be changed here. */
@@ -53,7 +53,7 @@ export const deliverySchema = z.strictObject({
       name: z.string().regex(ITEM_NAME),
       atMs,
       expiresAtMs: atMs.nullable(),
-      /** Returned to the gateways with each note about the message (message-metadata.ts). */
+      /** Encrypted metadata, returned to the gateways with each event about the message (message-metadata.ts). */
       about: z.string().regex(SEALED_METADATA).optional(),
       /** When the server should announce the message if it is still unread. Absent if it was already announced. */
       announceAtMs: atMs.optional(),

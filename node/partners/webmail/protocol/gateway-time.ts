@@ -7,6 +7,7 @@ export const TIME_HEADER = 'x-sealgate-time';
 const VALID_MS = 600_000; // Gateways normally call every second.
 
 export interface GatewayTime {
+  /** Records the value of TIME_HEADER from a request. */
   heard(field: string | readonly string[] | undefined): void;
   /** Returns null if the time is currently unknown. */
   readonly now: () => number | null;

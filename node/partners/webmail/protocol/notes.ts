@@ -9,7 +9,7 @@ import { ITEM_NAME, MAILBOX_NAME, SEALED_METADATA } from './delivery.ts';
 
 const commonFields = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
 const item = z.string().regex(ITEM_NAME);
-/** Includes the message's sealed metadata. */
+/** `about` is the message's encrypted metadata (message-metadata.ts). */
 const messageFields = { ...commonFields, item, about: z.string().regex(SEALED_METADATA).optional() };
 
 /** How long an emailed code is valid. */
@@ -20,7 +20,7 @@ export const noteSchema = z.discriminatedUnion('note', [
   z.strictObject({
     note: z.literal('password-chosen'),
     ...commonFields,
-    /** The mailbox record's series. A later reset by the gateway takes precedence. */
+    /** The mailbox's password version. A later reset by the gateway takes precedence. */
     series: z.number().int().positive(),
   }),
   z.strictObject({ note: z.literal('read'), ...messageFields }),

@@ -13,8 +13,7 @@ export const pollResponseSchema = z.object({
   store: z.string().max(40),
   /** Number of the last change. */
   last: count,
-  /** The oldest pending submissions. */
-  /** The submissions that are waiting to be collected. */
+  /** The oldest submissions that are waiting to be collected. */
   posts: z.array(z.object({ name: z.string().regex(/^[A-Za-z0-9._-]{1,200}$/), sizeBytes: count })),
   counts: z.object({
     mailboxes: count,

@@ -14,6 +14,7 @@ export const sharedSettingsSchema = z.strictObject({
   v: z.literal(1),
   /** Where partners sign in. */
   url: z.string().max(500),
+  /** The branding for each language. */
   looks: z.record(z.enum(LANGUAGES), brandingSchema),
   /**
    * The HMAC-SHA-256 key (base64url) that derives mailbox names from addresses. Its holder can test whether an address

@@ -24,6 +24,7 @@ const MESSAGES_MAX = 500;
 interface ComposeState {
   readonly form: ComposeForm;
   readonly draft: DraftRef;
+  /** The message being replied to or forwarded. */
   readonly about: OriginalMessage | null;
   readonly error?: string | null;
   readonly notice?: string;
@@ -33,6 +34,7 @@ interface ComposeState {
 export interface ComposeView {
   readonly limits: ComposeLimits;
   formToken(): string;
+  /** The possible recipients. */
   people(): Promise<readonly Contact[]>;
   /** The message being replied to or forwarded, which the caller must close. Null if there is none or it is gone. */
   about(request: FastifyRequest, form: Pick<ComposeForm, 'kind' | 'about'>): Promise<OriginalMessage | null>;

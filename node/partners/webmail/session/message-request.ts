@@ -10,6 +10,7 @@ import type { Session } from './session.ts';
 
 export interface MessageRoute {
   readonly Params: { readonly name: string; readonly number?: string };
+  /** `pictures=1` loads remote images; `look=1` displays an attachment instead of downloading it. */
   readonly Querystring: { readonly pictures?: string; readonly look?: string };
 }
 

@@ -1,6 +1,6 @@
 /**
- * The compose routes: new messages, replies and forwards. Uploads are sealed here as they arrive, and the webmail
- * server collects the sealed files (compose/submissions.ts).
+ * The compose routes: new messages, replies and forwards. Uploads are sealed here as they arrive, and the webmail server
+ * collects the sealed files (compose/submissions.ts). `about` is the message being replied to or forwarded.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey } from '#domain/formats/address/address.ts';

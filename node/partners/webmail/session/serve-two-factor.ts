@@ -42,6 +42,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   const challenge = randomBytes(32).toString('base64url');
   let attempts = 0;
   let isSignedIn = false;
+  /** `isAway`: no gateway was connected, so the email is delayed. */
   let mailed: { readonly code: string; readonly atMs: number; readonly isAway: boolean } | null = null;
 
   async function mailCode(): Promise<NonNullable<typeof mailed>> {

@@ -15,14 +15,14 @@ export interface SessionStart {
   /** Where it listens. */
   readonly socket: string;
   readonly key: string;
-  /** Null if the account does not exist, so that no password opens it. */
+  /** The mailbox's private key, encrypted with the password. Null if the account does not exist. */
   readonly lock: PasswordLock | null;
   /** The gateway-issued password is still in use and must be changed first. */
   readonly mustChange: boolean;
   /** The mailbox holds messages that were sent as PDFs. There is no account, and the password is the PDF's. */
   readonly ofPdf: boolean;
   readonly publicKey: string;
-  /** The second factor as a sealed box, or null if none is set up. */
+  /** The second factor, encrypted to the mailbox key, or null if none is set up. */
   readonly second: string | null;
   /** The sealed files of its mailbox. */
   readonly folder: string;
@@ -41,19 +41,19 @@ export interface SessionCalls extends ComposeCalls {
   start(params: Record<never, never>): Promise<SessionStart>;
   /** Unordered. */
   items(params: Record<never, never>): Promise<readonly ItemRow[]>;
-  /** Returns false if there is no such message; its sender may just have recalled it. */
+  /** Flags a message as read, answered or deleted. False if there is no such message; its sender may just have recalled it. */
   mark(params: { readonly name: string; readonly what: 'read' | 'answered' | 'gone' }): Promise<boolean>;
   /** Marks a message as unread or read for the reader only. */
   setNew(params: { readonly name: string; readonly is: boolean }): Promise<void>;
   /** Stores a new password, and ends the mailbox's other sessions. */
   choose(params: { readonly lock: PasswordLock }): Promise<void>;
-  /** Both factors were verified. `about` is a sealed box for the sign-in history. */
+  /** Both factors were verified. `about` is the encrypted browser and IP address, for the sign-in history. */
   opened(params: { readonly about: string }): Promise<void>;
   /** Counts like a wrong password. */
   wrongCode(params: Record<never, never>): void;
   /** Has a gateway email the code to the partner. Returns false if no gateway has connected recently. */
   mailCode(params: { readonly code: string; readonly language: Language }): boolean;
-  /** Stores the second factor as a sealed box; null removes it. */
+  /** Stores the encrypted second factor; null removes it. */
   keepSecond(params: { readonly sealed: string | null }): Promise<void>;
   /** Newest first. */
   signIns(params: Record<never, never>): Promise<readonly ListedSignIn[]>;

@@ -1,6 +1,7 @@
 /**
  * Serves one mailbox's pages behind the front end. Nothing is served until the password and any second factor have been
- * verified, and only the password change page is served while the gateway-issued password is in use.
+ * verified, and only the password change page is served while the gateway-issued password is in use. A `lock` is the
+ * mailbox's private key, encrypted with the password.
  */
 
 import { type KeyObject, randomBytes } from 'node:crypto';

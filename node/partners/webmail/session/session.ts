@@ -15,8 +15,9 @@ export interface SignInForm {
   /** The path to open afterwards, relative to the root. */
   readonly next: string;
   readonly language: Language;
-  /** The User-Agent, followed by the IP address. */
+  /** The User-Agent. */
   readonly browser: string;
+  /** The browser's IP address. */
   readonly peer: string;
 }
 
@@ -27,17 +28,20 @@ export interface Session {
   readonly mailbox: () => OpenMailbox;
   /** The CSRF token of every form. */
   readonly formToken: string;
+  /** The gateway-issued password is still in use. */
   mustChange: boolean;
   /** Where to go after the password change: the message that the link pointed to. */
   nextPath: string;
   /** PKCS#8, for re-encrypting with a new password. */
   readonly privateKey: () => Buffer;
+  /** The same private key, in the form that decrypts file keys and sealed records. */
   readonly boxKey: () => KeyObject;
   /** Confirms the password before an irreversible action. */
   isPassword(password: string): Promise<boolean>;
   setPassword(password: string): Promise<void>;
   readonly secondFactor: () => SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
+  /** The language, branding and navigation of the requested page. */
   frame(request: FastifyRequest, returnPath: string | null): PageContext;
   /** Exits once the response has been sent, discarding all plaintext. */
   endAfter(reply: FastifyReply): void;

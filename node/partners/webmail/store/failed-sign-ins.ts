@@ -16,7 +16,7 @@ const FORGET_AFTER_MS = 24 * 3_600_000;
 const FAILURES_MAX = 20_000; // About 3 MB; the oldest are dropped first.
 const WRITE_AFTER_MS = 500;
 
-/** Allows for typing errors. A delay over five minutes would let anyone lock the owner out. */
+/** `free` failures cause no delay, to allow for typing errors. A delay over five minutes would let anyone lock the owner out. */
 const ACCOUNT_LIMITS = { free: 5, delayMsMax: 5 * 60_000 };
 /** A whole office or mobile network may share one address. */
 const NETWORK_LIMITS = { free: 20, delayMsMax: 30 * 60_000 };
@@ -45,7 +45,7 @@ export interface FailedSignIns {
   /** Counts a failure unconditionally, as for a wrong second-factor code. */
   count(account: string, network: string, nowMs: number): void;
   succeeded(account: string, nowMs: number): void;
-  /** For replication. Returns everything if `mark` is empty or too old. */
+  /** For replication. Returns everything if the cursor `mark` is empty or too old. */
   since(mark: string): NewFailures;
   merge(other: Failures, nowMs: number): void;
   /** Flushes pending changes. */

@@ -31,6 +31,7 @@ export interface ItemFiles {
   write(content: AsyncIterable<Uint8Array>): Promise<TempFile>;
   /** Moves the file into the mailbox. It is durable once this resolves. */
   name(tempFile: TempFile, mailbox: string, item: ItemId): Promise<void>;
+  /** Deletes the temporary file. */
   drop(tempFile: TempFile): void;
   remove(mailbox: string, item: ItemId): void;
   /** The files in a mailbox's folder. */

@@ -29,15 +29,15 @@ export interface ItemRow {
   readonly atMs: number;
   readonly expiresAtMs: number | null;
   readonly sizeBytes: number;
-  /** For the gateways; sealed (node/partners/webmail/protocol/message-metadata.ts). */
+  /** Metadata encrypted to the gateways (node/partners/webmail/protocol/message-metadata.ts). */
   readonly about?: string;
   /** When to announce the message to its reader. */
   readonly announceAtMs?: number;
   /** For items that partners write: distinguishes two texts with the same version, written on two servers during a partition. */
   readonly edition?: string;
-  /** A prefix of the public key that it is sealed to (`keyMark`). */
+  /** A prefix of the public key that it is sealed to (`keyPrefix`). */
   readonly sealedTo?: string;
-  /** Each of these marks records the first occurrence. */
+  /** Each of these times records the first occurrence. */
   readonly readAtMs?: number;
   /** The partner's latest explicit choice of unread or read. */
   readonly newAgain?: { readonly is: boolean; readonly atMs: number };
@@ -86,7 +86,7 @@ export const itemRowSchema: z.ZodType<ItemRow> = z.object({
     (typeof STATUS_TIMES)[number],
     typeof optionalTime
   >),
-}) as unknown as z.ZodType<ItemRow>; // An absent mark is omitted, not undefined.
+}) as unknown as z.ZodType<ItemRow>; // An absent time is omitted, not undefined.
 
 export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
   record: mailboxRecordSchema,
@@ -164,7 +164,7 @@ export function mergeItemRows(known: ItemRow, other: ItemRow): ItemRow {
   return isDeepStrictEqual(merged, known) ? known : merged;
 }
 
-/** The row without its marks and with a fixed key order, so that rows can be compared as text. */
+/** The row without its status times and with a fixed key order, so that rows can be compared as text. */
 function contentOf(row: ItemRow): ItemRow {
   const { name, version, atMs, expiresAtMs, sizeBytes } = row;
   const others = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((one) => [one, row[one]]);

@@ -213,6 +213,7 @@ export class MailboxStore {
     return this.#rows.noted(`seen/${store}`);
   }
 
+  /** Records the last change replicated from another store. */
   see(store: string, number: number): Promise<void> {
     return this.#rows.note(`seen/${store}`, number);
   }

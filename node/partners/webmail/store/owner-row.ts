@@ -13,14 +13,14 @@ const signInSchema = z.object({
   /** The webmail server that had the session. */
   server: z.string().max(40),
   atMs,
-  /** Browser and network address, a sealed box. */
+  /** The browser and IP address, encrypted to the mailbox key. */
   about: z.string().max(4000),
   /** Null if no end was recorded, though the process may have died with its server. */
   endedAtMs: atMs.nullable(),
 });
 
 export const ownerRowSchema = z.object({
-  /** `sealed` is a box for `publicKey`, or null if the factor was removed. It applies only while the mailbox has that key. */
+  /** The second factor, encrypted to `publicKey`; `sealed` is null if it was removed. Applies only while the mailbox has that key. */
   second: z
     .object({
       sealed: z.string().max(40_000).nullable(),
@@ -32,7 +32,7 @@ export const ownerRowSchema = z.object({
     .nullable(),
   /** Newest first. */
   signIns: z.array(signInSchema).max(SIGN_INS_MAX),
-  /** The password series under which the owner closed the account. A later gateway-issued password reopens it. */
+  /** The password version under which the owner closed the account. A later gateway-issued password reopens it. */
   closedSeries: z.number().int().nonnegative(),
 });
 

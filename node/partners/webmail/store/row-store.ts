@@ -107,11 +107,12 @@ export class RowStore {
     return ((await this.#level.get(key)) as StoredRow<Row> | undefined)?.row;
   }
 
+  /** All rows whose key has this prefix. */
   async below<Row>(prefix: string): Promise<Row[]> {
     return ((await this.#level.values(prefixRange(prefix)).all()) as StoredRow<Row>[]).map(({ row }) => row);
   }
 
-  /** The keys and marks in [first, end), in order. */
+  /** The row keys and index keys in [first, end), in order. */
   keys(first: string, end: string, limit = Number.POSITIVE_INFINITY): Promise<string[]> {
     return this.#level.keys({ gte: first, lt: end, limit }).all();
   }
