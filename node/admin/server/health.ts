@@ -35,12 +35,12 @@ function isLocal(request: FastifyRequest): boolean {
  * The library's gauges that end in `_total`, a suffix reserved for counters. Dashboards may use these names, so they
  * become untyped instead.
  */
-const MISNAMED = ['handles', 'requests', 'resources'];
+const MISNAMED_GAUGES = ['handles', 'requests', 'resources'];
 
 export function serveHealth(app: FastifyInstance, sources: HealthSources): void {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, prefix: 'sealgate_web_' });
-  for (const name of MISNAMED)
+  for (const name of MISNAMED_GAUGES)
     Object.assign(registry.getSingleMetric(`sealgate_web_nodejs_active_${name}_total`) ?? {}, {
       type: 'untyped',
     });
@@ -96,9 +96,9 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
   const open = gauge('sessions', 'Open sessions of operators');
   const recordCluster = clusterGauges(gauge);
   const recordWebmail = webmailGauges(gauge);
-  const recordConcerns = concernGauges(gauge);
+  const recordAlerts = alertGauges(gauge);
   return (status, signIn) => {
-    recordConcerns(status);
+    recordAlerts(status);
     recordCluster(status?.cluster ?? null);
     recordWebmail(status?.webmail ?? null);
     ready.set(Number(status !== null && isReady(status)));
@@ -128,7 +128,7 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
 }
 
 /** Gauges for active alerts, expiry times and the latest backup. */
-function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
+function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
   const alarms = gauge('alarms', 'Alerts that are currently active, including new ones', [
     'code',
     'severity',

@@ -18,7 +18,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ServerDeps } from './services.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
-const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
+const FREQUENT_JOB = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
 
 export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'poll'>): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
@@ -26,10 +26,10 @@ export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'poll'>): J
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const leader = (job: string) => () => cluster.leads(job);
   return [
-    { name: 'record system actions', ...PROMPTLY, run: () => recordPendingActions(deps) },
-    { name: 'record network rollbacks', ...PROMPTLY, run: rollbackRecorder(deps, applianceDaemon()) },
-    { name: 'renew ACME certificates', ...PROMPTLY, run: (signal) => renewDue(deps, signal) },
-    { name: 'continue the upgrade', ...PROMPTLY, run: upgrades.poll },
+    { name: 'record system actions', ...FREQUENT_JOB, run: () => recordPendingActions(deps) },
+    { name: 'record network rollbacks', ...FREQUENT_JOB, run: rollbackRecorder(deps, applianceDaemon()) },
+    { name: 'renew ACME certificates', ...FREQUENT_JOB, run: (signal) => renewDue(deps, signal) },
+    { name: 'continue the upgrade', ...FREQUENT_JOB, run: upgrades.poll },
     {
       name: 'publish scheduled rule sets',
       intervalMs: 5 * SECOND_MS,

@@ -120,8 +120,8 @@ export function createServices(deps: ServerDeps, access: AccessRules): ReturnTyp
   const past: ReturnType<typeof pastService> = pastService(deps, (models, atMs) =>
     buildServices(pastDeps(deps, models, atMs), access, past),
   );
-  const present = buildServices(deps, access, past);
-  return { ...present, stop: () => past.stop().then(present.stop) };
+  const current = buildServices(deps, access, past);
+  return { ...current, stop: () => past.stop().then(current.stop) };
 }
 
 function buildServices(deps: ServerDeps, access: AccessRules, past: PastService) {

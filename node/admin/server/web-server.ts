@@ -41,7 +41,7 @@ const USER_CHARS_MAX = 64; // For a system user name; Linux allows 32.
 const BATCH_CALLS_MAX = 20; // A page makes about five calls at once.
 const PARAMETER_CHARS_MAX = 4_000; // The procedure names of a batch form one path parameter.
 
-const PAGE_ROOT = fileURLToPath(new URL('../../../admin-ui/dist', import.meta.url));
+const UI_ROOT = fileURLToPath(new URL('../../../admin-ui/dist', import.meta.url));
 
 export interface WebDeps {
   readonly services: AdminServices;
@@ -92,11 +92,11 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const { address, port, trustedProxies } = settings.web;
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
-  const page = newApp(https, trustedProxies);
+  const browserApp = newApp(https, trustedProxies);
   const cookies = cookieAuth(signIn, https !== null);
   const api = { ...deps, signIn, log };
-  serveApi(page, cookies, api);
-  serveRestApi(page, {
+  serveApi(browserApp, cookies, api);
+  serveRestApi(browserApp, {
     access: ACCESS_RULES,
     services: deps.services,
     log,
@@ -104,23 +104,23 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     isSignedIn: async (request) => (await cookies.callerOf(request)) !== null,
     contextOf: (caller, request) => requestContext(api, caller, request),
   });
-  servePublications(page, '/crl/*', deps.publications);
-  await serveAdminUi(page, deps.pageRoot ?? PAGE_ROOT, https !== null);
+  servePublications(browserApp, '/crl/*', deps.publications);
+  await serveAdminUi(browserApp, deps.pageRoot ?? UI_ROOT, https !== null);
 
   const connections = new OpenConnections({ most: Infinity, perNetwork: Infinity });
-  connections.attachTo(page.server);
-  page.addHook('preClose', async () => connections.end());
+  connections.attachTo(browserApp.server);
+  browserApp.addHook('preClose', async () => connections.end());
 
-  const local = newApp(null, []);
-  serveApi(local, socketAuth(signIn), api);
-  await local.ready();
+  const socketApp = newApp(null, []);
+  serveApi(socketApp, socketAuth(signIn), api);
+  await socketApp.ready();
   const socket = await ownSocket(layout.webSocket, {
-    onConnection: (connection) => local.server.emit('connection', connection),
+    onConnection: (connection) => socketApp.server.emit('connection', connection),
     onLoss: (error) => log.error({ error: error.message }, 'socket of the command line'),
   });
 
-  certificate.onNew((renewed) => (page.server as HttpsServer).setSecureContext(renewed));
-  const listening = await page.listen({ host: address, port });
+  certificate.onNew((renewed) => (browserApp.server as HttpsServer).setSecureContext(renewed));
+  const listening = await browserApp.listen({ host: address, port });
   const url = listening.replace('//[::1]', '//localhost').replace('//127.0.0.1', '//localhost');
   log.info({ url }, 'management page');
   if (https === null && !isLoopback(address)) {
@@ -133,8 +133,8 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     url,
     async stop() {
       certificate.stop();
-      await Promise.all([page.close(), socket.close()]);
-      await local.close();
+      await Promise.all([browserApp.close(), socket.close()]);
+      await socketApp.close();
     },
   };
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import pino from 'pino';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { idOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
@@ -125,7 +125,7 @@ async function p95(index: TraceIndex, round: number): Promise<number> {
     const asked = question(round * QUESTIONS + n, MAILS, TIMING);
     const from = performance.now();
     const { moments } = await index.find({ search: '', state: null, before: null, limit: 25, ...asked });
-    await index.parts(moments.map(idOf));
+    await index.parts(moments.map(spoolIdOfTimeKey));
     times.push({ ms: performance.now() - from, asked });
   }
   times.sort((a, b) => a.ms - b.ms);

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { momentOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { timeKeyOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/admin/server/demo-cluster.ts';
 import { healthy } from '../../support/node/admin/server/demo-ports.ts';
@@ -81,7 +81,7 @@ describe('the cluster page', () => {
     const received = journals.receive[0] as unknown as NonNullable<MailParts['received']>;
     web.state.queryGateways = async (question) => {
       const mails = [{ spoolId, parts: { ...NO_PARTS, received } }];
-      const moments = question.ask === 'find' ? [momentOf({ ...NO_PARTS, received }, spoolId)] : [];
+      const moments = question.ask === 'find' ? [timeKeyOf({ ...NO_PARTS, received }, spoolId)] : [];
       const own = { of: null, moments: [], next: null, mails: [] };
       return [
         { node: 'gw-1-a', name: 'gw-1', sources: [own, { of: 'gw-2-b', moments, next: null, mails }] },

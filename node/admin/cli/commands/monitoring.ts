@@ -1,7 +1,7 @@
 /** `sealgate status`, `alerts` and `stats`. */
 
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
-import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { arg, type Commands, command, flag, option, reason, UsageError } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
@@ -151,7 +151,7 @@ export const commands: Commands = {
           delivered: (r) => r.delivered,
           deferred: (r) => r.deferred,
           bounced: (r) => r.bounced,
-          ...Object.fromEntries(LEFT_AS.map((method) => [method, (r: Row) => r.outgoing[method]])),
+          ...Object.fromEntries(PROTECTION_KINDS.map((method) => [method, (r: Row) => r.outgoing[method]])),
         }),
         flow.silent.map((name) => `${name} is not responding: its messages are not counted`),
       );

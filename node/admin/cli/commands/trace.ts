@@ -7,7 +7,7 @@ import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { causeOf, MAIL_STATES, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
-import { LEFT_WORDS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import {
   type CommandContext,
@@ -53,7 +53,10 @@ export const commands: Commands = {
         `Only this state: ${MAIL_STATES.map(formatState).join(', ')}`,
       ),
       rule: option('NAME', 'Only messages decided by this rule'),
-      sentAs: option(orEmpty(oneOf(LEFT_WORDS, 'METHOD')), `Only messages sent as: ${LEFT_WORDS.join(', ')}`),
+      sentAs: option(
+        orEmpty(oneOf(PROTECTION_FILTERS, 'METHOD')),
+        `Only messages sent as: ${PROTECTION_FILTERS.join(', ')}`,
+      ),
       server: option('NAME', 'Only messages exchanged with this server'),
       ...listOptions({ time: 'atMs', from: 'sender', to: 'recipients', state: 'state' }),
     },

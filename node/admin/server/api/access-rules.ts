@@ -48,8 +48,8 @@ export interface Permission {
 /** The permissions from which custom roles are built. */
 export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap((area) => {
   const role = AREA_ROLES[area];
-  const see = { name: `see-${area}`, area, role: null };
-  return role === null ? [see] : [see, { name: `change-${area}`, area, role }];
+  const viewPermission = { name: `see-${area}`, area, role: null };
+  return role === null ? [viewPermission] : [viewPermission, { name: `change-${area}`, area, role }];
 });
 
 const OPERATOR_ROLES = ROLES.filter((role) => role.endsWith('-operator'));
@@ -92,8 +92,8 @@ export class AccessRules {
 
   /** The procedures that a signed-in operator may call. The server rejects all others, and the admin UI hides them. */
   allowedFor({ roles, permissions = [], organisation }: Rights): ReadonlySet<string> {
-    const held = PERMISSIONS.filter(({ name }) => permissions.includes(name));
-    const byPermission = (procedure: Procedure): boolean => held.some((item) => permits(item, procedure));
+    const granted = PERMISSIONS.filter(({ name }) => permissions.includes(name));
+    const byPermission = (procedure: Procedure): boolean => granted.some((item) => permits(item, procedure));
     const isApprover = this.procedures.some((procedure) => procedure.approval && byPermission(procedure));
     const allowed = this.procedures.filter((procedure) => {
       if (organisation !== null && procedure.scope !== 'organisation') return false;

@@ -56,7 +56,7 @@ export const needsConfirmation = (): AdminRefusal =>
     'Confirm your identity (session.confirm, or sign in again), then repeat the call.',
   );
 
-export const onlyNow = (): AdminRefusal =>
+export const notAvailableInPast = (): AdminRefusal =>
   new AdminRefusal(
     'only-now',
     'This information is not in the event log, so it is available for the present only.',

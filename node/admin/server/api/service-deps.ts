@@ -206,8 +206,8 @@ export function paginate<T>(
 }
 
 export function matches(search: string, ...texts: readonly string[]): boolean {
-  const wanted = search.toLowerCase();
-  return wanted === '' || texts.some((text) => text.toLowerCase().includes(wanted));
+  const searchText = search.toLowerCase();
+  return searchText === '' || texts.some((text) => text.toLowerCase().includes(searchText));
 }
 
 /** Validates an organisation name entered by an operator. */

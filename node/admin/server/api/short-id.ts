@@ -6,7 +6,7 @@ import { AdminRefusal } from './admin-request.ts';
 
 /** The gateway and epoch that precede the unique part, shared by all of that gateway's messages. */
 const SHARED_PREFIX = /^[a-z0-9-]+\.\d+\./;
-const OWN_CHARS_MIN = 4; // Fewer may be a typo, which could select the only waiting message by mistake.
+const UNIQUE_CHARS_MIN = 4; // Fewer may be a typo, which could select the only waiting message by mistake.
 const CANDIDATES_MAX = 10;
 
 interface Candidate {
@@ -18,10 +18,10 @@ interface Candidate {
 export function matchShortId<C extends Candidate>(input: string, candidates: readonly C[]): C[] {
   const exact = candidates.find(({ id }) => id === input);
   if (exact) return [exact];
-  const own = input.replace(SHARED_PREFIX, '');
+  const uniquePart = input.replace(SHARED_PREFIX, '');
   const isMatch = (id: string): boolean =>
-    own === input ? id.replace(SHARED_PREFIX, '').startsWith(input) : id.startsWith(input);
-  return own.length < OWN_CHARS_MIN ? [] : candidates.filter(({ id }) => isMatch(id));
+    uniquePart === input ? id.replace(SHARED_PREFIX, '').startsWith(input) : id.startsWith(input);
+  return uniquePart.length < UNIQUE_CHARS_MIN ? [] : candidates.filter(({ id }) => isMatch(id));
 }
 
 /** The single match. Throws with the message `notFound` if there is none, and lists the matches if there are several. */
@@ -34,11 +34,11 @@ export function resolveShortId<C extends Candidate>(
   const [only, ...others] = matches;
   if (only === undefined) throw new AdminRefusal('unknown', notFound);
   if (others.length === 0) return only;
-  const named = matches
+  const descriptions = matches
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));
   throw new AdminRefusal(
     'malformed',
-    `${input} matches ${matches.length} entries; specify one of them: ${named.join('; ')}`,
+    `${input} matches ${matches.length} entries; specify one of them: ${descriptions.join('; ')}`,
   );
 }

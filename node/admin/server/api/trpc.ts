@@ -7,7 +7,13 @@
 import { randomUUID } from 'node:crypto';
 import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
-import { type Actor, AdminRefusal, needsConfirmation, onlyNow, type RefusalCode } from './admin-request.ts';
+import {
+  type Actor,
+  AdminRefusal,
+  needsConfirmation,
+  notAvailableInPast,
+  type RefusalCode,
+} from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
 import { invalidField } from './invalid-field.ts';
 import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
@@ -82,13 +88,13 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
 });
 
 /** A request for a past moment gets that moment's services and cannot change anything. Access is checked against current roles. */
-const withMoment = t.middleware(async ({ ctx, meta, next }) => {
+const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
   if (at === undefined || meta?.past === 'ignored') return next();
   if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
-  if (!meta?.past) throw onlyNow();
+  if (!meta?.past) throw notAvailableInPast();
   return ctx.services.past.visit(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );
@@ -117,8 +123,11 @@ export const organisationName = z.string().trim().min(1).max(40);
 export function actorOf(ctx: AdminContext, why: string): Actor {
   if (!ctx.caller) throw new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   const { actor, systemUser } = ctx.caller;
-  const who = systemUser === undefined ? '' : ` (system user ${systemUser})`;
-  const fullReason = who === '' ? why : `${why.slice(0, REASON_CHARS_MAX - who.length)}${who}`.trim();
+  const systemUserSuffix = systemUser === undefined ? '' : ` (system user ${systemUser})`;
+  const fullReason =
+    systemUserSuffix === ''
+      ? why
+      : `${why.slice(0, REASON_CHARS_MAX - systemUserSuffix.length)}${systemUserSuffix}`.trim();
   const requestId = randomUUID();
   ctx.requestIds?.push(requestId);
   return { actor, reason: fullReason, requestId, atMs: Date.now() };
@@ -145,14 +154,17 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
     const value = input?.[field];
     return typeof value === 'string' ? value.replace(/\p{Cc}/gu, ' ').trim() : '';
   };
-  const about = fields.map(text).filter((value) => value !== '');
-  await ctx.services.disclose({ type, what: path, about: about.join(' ') }, actorOf(ctx, text('reason')));
+  const disclosedIds = fields.map(text).filter((value) => value !== '');
+  await ctx.services.disclose(
+    { type, what: path, about: disclosedIds.join(' ') },
+    actorOf(ctx, text('reason')),
+  );
   return result;
 });
 
 export const router = t.router;
 
-const checked = t.procedure.use(withRefusals).use(withAccess).use(withDisclosure).use(withMoment);
+const checked = t.procedure.use(withRefusals).use(withAccess).use(withDisclosure).use(withPastView);
 const logged = t.procedure.use(withLogLine).concat(checked);
 
 /** Starts a procedure that changes nothing. */

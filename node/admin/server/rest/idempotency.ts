@@ -47,8 +47,8 @@ export function idempotent(
   const cache = responseCache();
   return async (request, run) => {
     const { actor, procedure } = request;
-    const stream = apiRequestStream(derived(request, 'stream').toString('hex').slice(0, 32));
-    const digest = derived(request, `input ${procedure} ${sortedJson(request.input)}`).toString('hex');
+    const stream = apiRequestStream(deriveSecret(request, 'stream').toString('hex').slice(0, 32));
+    const digest = deriveSecret(request, `input ${procedure} ${sortedJson(request.input)}`).toString('hex');
     const record = (command: ApiRequestCommand) =>
       execute(ledger, apiRequestDecider, stream, command, {
         actor,
@@ -60,7 +60,7 @@ export function idempotent(
     if (before.begun !== null && before.begun.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
     const stored = cache.get(stream) ?? before.ended?.answer ?? null;
-    if (stored !== null) return { json: opened(request, stored), isReplay: true };
+    if (stored !== null) return { json: decryptResponse(request, stored), isReplay: true };
     await refuseSecondRun(deps, before, actor).catch(throwRefusal);
 
     const attempt = before.attempts + 1;
@@ -78,7 +78,7 @@ export function idempotent(
       await end(problemOf(error).status >= 500 ? 'interrupted' : 'refused', null);
       throw error;
     });
-    const response = sealed(request, json);
+    const response = encryptResponse(request, json);
     cache.keep(stream, response);
     const mayStore = (json === 'null' || request.storesResponse) && response.length <= SEALED_CHARS_MAX;
     await end('done', mayStore ? response : null);
@@ -120,7 +120,7 @@ async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint
 }
 
 /** Derives a secret from the token and the key, which only the client has. */
-const derived = ({ token, key }: KeyedRequest, purpose: string): Buffer =>
+const deriveSecret = ({ token, key }: KeyedRequest, purpose: string): Buffer =>
   createHmac('sha256', token).update(`${key}\n${purpose}`).digest();
 
 /** Serialises with sorted keys, so that field order does not matter. */
@@ -131,17 +131,21 @@ const sortedJson = (input: unknown): string =>
       : value,
   );
 
-function sealed(request: KeyedRequest, json: string): string {
+function encryptResponse(request: KeyedRequest, json: string): string {
   const iv = randomBytes(IV_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', derived(request, 'answer'), iv);
+  const cipher = createCipheriv('aes-256-gcm', deriveSecret(request, 'answer'), iv);
   return Buffer.concat([iv, cipher.update(json, 'utf8'), cipher.final(), cipher.getAuthTag()]).toString(
     'base64url',
   );
 }
 
-function opened(request: KeyedRequest, response: string): string {
+function decryptResponse(request: KeyedRequest, response: string): string {
   const bytes = Buffer.from(response, 'base64url');
-  const cipher = createDecipheriv('aes-256-gcm', derived(request, 'answer'), bytes.subarray(0, IV_BYTES));
+  const cipher = createDecipheriv(
+    'aes-256-gcm',
+    deriveSecret(request, 'answer'),
+    bytes.subarray(0, IV_BYTES),
+  );
   cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   return Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
     'utf8',

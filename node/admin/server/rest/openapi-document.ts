@@ -21,35 +21,35 @@ export interface AnswerSchemas {
   readonly components: Readonly<Record<string, Schema>>;
 }
 
-const ABOUT =
+const API_DESCRIPTION =
   'The Sealgate admin API. Times are milliseconds since the Unix epoch; event log positions are decimal strings. ' +
   'The gateway trims strings and applies checks that the schemas cannot express. Responses may gain new fields and enum values. ' +
   'Patterns are ECMAScript regular expressions with the u flag.';
 
 export function openApiDocument(procedures: readonly Procedure[], generated: AnswerSchemas): object {
   const schemas: Record<string, Schema> = { ...generated.components };
-  const named = (name: string, schema: z.ZodType | Schema): Schema => {
+  const addComponent = (name: string, schema: z.ZodType | Schema): Schema => {
     assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
     Object.assign(schemas, schema instanceof z.ZodType ? components(name, schema) : { [name]: schema });
     return { $ref: `${COMPONENTS}${name}` };
   };
-  const open = procedures.filter(isOpenToTokens);
-  const paths = open.map((item) => [
+  const tokenProcedures = procedures.filter(isOpenToTokens);
+  const paths = tokenProcedures.map((item) => [
     `/${item.name.replaceAll('.', '/')}`,
-    { post: operation(item, generated.answers[item.name], named) },
+    { post: operation(item, generated.answers[item.name], addComponent) },
   ]);
-  const problem = { 'application/problem+json': { schema: named('Problem', problemSchema) } };
+  const problem = { 'application/problem+json': { schema: addComponent('Problem', problemSchema) } };
   return {
     openapi: '3.1.0',
     info: {
       title: 'Sealgate',
       version: VERSION,
-      description: ABOUT,
+      description: API_DESCRIPTION,
       license: { name: 'Apache 2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: API_ROOT }],
     security: [{ token: [] }],
-    tags: [...new Set(open.map(({ name }) => name.split('.')[0]))].map((name) => ({ name })),
+    tags: [...new Set(tokenProcedures.map(({ name }) => name.split('.')[0]))].map((name) => ({ name })),
     paths: Object.fromEntries(paths),
     components: {
       schemas,
@@ -82,7 +82,7 @@ export function openApiDocument(procedures: readonly Procedure[], generated: Ans
 function operation(
   procedure: Procedure,
   response: Schema | undefined,
-  named: (name: string, schema: z.ZodType | Schema) => Schema,
+  addComponent: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
   const { name, changes, input } = procedure;
   assert(response, `the response of ${name} has no schema`);
@@ -101,13 +101,13 @@ function operation(
     ...(input && {
       requestBody: {
         required: !input.safeParse({}).success,
-        content: json(named(`${operationId}Input`, input)),
+        content: json(addComponent(`${operationId}Input`, input)),
       },
     }),
     responses: {
       200: {
         description: 'Success.',
-        content: json(response.type === 'null' ? response : named(`${operationId}Answer`, response)),
+        content: json(response.type === 'null' ? response : addComponent(`${operationId}Answer`, response)),
       },
       '4XX': problem,
       '5XX': problem,

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 
 /** The HTTP status and remedy for each code. */
-const OWN_PROBLEMS = {
+const API_PROBLEMS = {
   'no-token': [401, 'Create a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
   'out-of-scope': [403, 'Use a token whose scope includes this procedure and whose creator may call it.'],
   'for-persons': [403, 'Use the admin UI or the command line.'],
@@ -37,7 +37,7 @@ const REMEDIES: Readonly<Partial<Record<RefusalCode, string>>> = {
   unavailable: RETRYABLE,
   'not-writable': RETRYABLE,
 };
-const CHANGE_REQUEST = 'Repeating the request will not help. Correct the problem that the detail describes.';
+const DEFAULT_REMEDY = 'Repeating the request will not help. Correct the problem that the detail describes.';
 
 export const problemSchema = z.object({
   title: z.string(),
@@ -53,15 +53,15 @@ type ProblemBody = Omit<z.infer<typeof problemSchema>, 'title'>;
 
 /** An error raised by the API layer itself rather than by a procedure. */
 export class Problem extends Error {
-  readonly code: keyof typeof OWN_PROBLEMS;
-  constructor(code: keyof typeof OWN_PROBLEMS, detail: string) {
+  readonly code: keyof typeof API_PROBLEMS;
+  constructor(code: keyof typeof API_PROBLEMS, detail: string) {
     super(detail);
     this.code = code;
   }
 }
 
-function own(code: Problem['code'], detail: string): ProblemBody {
-  const [status, remedy] = OWN_PROBLEMS[code];
+function apiProblem(code: Problem['code'], detail: string): ProblemBody {
+  const [status, remedy] = API_PROBLEMS[code];
   return { status, code, detail, remedy };
 }
 
@@ -71,17 +71,17 @@ const pointerOf = (path: readonly PropertyKey[]): string =>
 
 /** Internal errors reveal no details. */
 export function problemOf(error: unknown): ProblemBody {
-  if (error instanceof Problem) return own(error.code, error.message);
+  if (error instanceof Problem) return apiProblem(error.code, error.message);
   const cause = error instanceof TRPCError && error.code === 'BAD_REQUEST' ? error.cause : null;
   if (cause instanceof z.ZodError) {
     const errors = cause.issues.map(({ path, message }) => ({ pointer: pointerOf(path), detail: message }));
     const detail = errors.map(({ pointer, detail }) => `${pointer || 'input'}: ${detail}`).join('; ');
-    return { ...own('invalid-input', detail), errors };
+    return { ...apiProblem('invalid-input', detail), errors };
   }
   if (error instanceof TRPCError && error.code !== 'INTERNAL_SERVER_ERROR') {
     const code = error.cause instanceof AdminRefusal ? error.cause.code : 'not-allowed';
     const status = getHTTPStatusCodeFromError(error);
-    return { status, code, detail: error.message, remedy: REMEDIES[code] ?? CHANGE_REQUEST };
+    return { status, code, detail: error.message, remedy: REMEDIES[code] ?? DEFAULT_REMEDY };
   }
   if (error instanceof AdminRefusal) {
     // The idempotency key could not be recorded, so the procedure has not run.
@@ -89,8 +89,8 @@ export function problemOf(error: unknown): ProblemBody {
   }
   // Errors from the HTTP server. Their messages may quote the body, so they are not passed on.
   const { statusCode } = error as { statusCode?: number };
-  if (statusCode === 413) return own('too-large', 'The request is too large.');
-  if (statusCode === 415) return own('not-json', 'The body is not marked as JSON.');
-  if (statusCode === 400) return own('invalid-input', 'The body is not JSON.');
-  return own('fault', 'The gateway encountered an internal error.');
+  if (statusCode === 413) return apiProblem('too-large', 'The request is too large.');
+  if (statusCode === 415) return apiProblem('not-json', 'The body is not marked as JSON.');
+  if (statusCode === 400) return apiProblem('invalid-input', 'The body is not JSON.');
+  return apiProblem('fault', 'The gateway encountered an internal error.');
 }

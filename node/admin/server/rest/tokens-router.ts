@@ -20,8 +20,10 @@ const DEFAULT_DAYS = 90;
 const SCOPES_MAX = 100; // Beyond this, use topic scopes.
 
 async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]> {
-  const own = caller?.organisation ?? null;
-  return (await services.tokens.list()).filter(({ organisation }) => own === null || organisation === own);
+  const callerOrganisation = caller?.organisation ?? null;
+  return (await services.tokens.list()).filter(
+    ({ organisation }) => callerOrganisation === null || organisation === callerOrganisation,
+  );
 }
 
 function availableScopes({ access, caller }: AdminContext): string[] {
@@ -59,9 +61,9 @@ export const tokensRouter = router({
       }),
     )
     .mutation(({ ctx, input: { name, scope, days, reason: why, ...input } }) => {
-      const own = ctx.caller?.organisation ?? null;
-      const organisation = input.organisation ?? own;
-      if (own !== null && organisation !== own)
+      const callerOrganisation = ctx.caller?.organisation ?? null;
+      const organisation = input.organisation ?? callerOrganisation;
+      if (callerOrganisation !== null && organisation !== callerOrganisation)
         throw new AdminRefusal('not-allowed', 'You can create tokens only for your own organisation.');
       const known = availableScopes(ctx);
       const unknown = scope.filter((entry) => !known.includes(entry));

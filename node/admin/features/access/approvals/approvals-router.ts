@@ -8,13 +8,17 @@ import { actorOf, change, line, read, reason, router } from '#node/admin/server/
 
 const ID_CHARS_MAX = 36; // A UUID or a prefix of one.
 
-const ownActs = ({ access, caller }: AdminContext) =>
+const approvableActions = ({ access, caller }: AdminContext) =>
   caller ? access.approvableWith(caller.procedures) : [];
 
 export const approvalsRouter = router({
   list: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) => {
     const seesAll = ctx.caller?.procedures.has('audit.events') ?? false;
-    return ctx.services.approvals.list({ actor: ctx.caller?.actor ?? '', acts: ownActs(ctx), seesAll });
+    return ctx.services.approvals.list({
+      actor: ctx.caller?.actor ?? '',
+      acts: approvableActions(ctx),
+      seesAll,
+    });
   }),
 
   decide: change({
@@ -26,11 +30,14 @@ export const approvalsRouter = router({
   })
     .input(z.strictObject({ id: line(ID_CHARS_MAX), decision: z.enum(['approve', 'decline']), reason }))
     .mutation(({ ctx, input: { id, decision, reason } }) => {
-      return ctx.services.approvals.decide({ id, decision, acts: ownActs(ctx) }, actorOf(ctx, reason));
+      return ctx.services.approvals.decide(
+        { id, decision, acts: approvableActions(ctx) },
+        actorOf(ctx, reason),
+      );
     }),
 
   policy: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    async ({ ctx }) => ({ ...(await ctx.services.approvals.policy()), ownActs: ownActs(ctx) }),
+    async ({ ctx }) => ({ ...(await ctx.services.approvals.policy()), ownActs: approvableActions(ctx) }),
   ),
 
   setPolicy: change({
@@ -48,11 +55,11 @@ export const approvalsRouter = router({
       const changed = APPROVABLE_ACTIONS.filter(
         (act) => demandedFor.includes(act) !== input.acts.includes(act),
       );
-      const others = changed.filter((act) => !ownActs(ctx).includes(act));
-      if (others.length > 0) {
+      const forbiddenActions = changed.filter((act) => !approvableActions(ctx).includes(act));
+      if (forbiddenActions.length > 0) {
         throw new AdminRefusal(
           'not-allowed',
-          `You can change this only for actions that you may perform yourself, which excludes ${others.join(', ')}.`,
+          `You can change this only for actions that you may perform yourself, which excludes ${forbiddenActions.join(', ')}.`,
         );
       }
       await ctx.services.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));

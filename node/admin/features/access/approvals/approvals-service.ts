@@ -1,20 +1,13 @@
 /** Reads approval requests and the approval policy from the read models, and changes them through their deciders. */
 
+import { APPROVABLE_ACTIONS, APPROVAL_POLICY_STREAM, approvalPolicyDecider, mayApprove, type ChosenAct, type GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
-import {
-  APPROVABLE_ACTIONS,
-  APPROVAL_POLICY_STREAM,
-  approvalPolicyDecider,
-  type ChosenAct,
-  type GuardedAct,
-  mayApprove,
-} from '#domain/admin/approvals/approval-policy.ts';
-import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import type { KnownApproval } from '#projections/approvals.ts';
+import { type AccessRules } from '#node/admin/server/api/access-rules.ts';
+import { type Actor } from '#node/admin/server/api/admin-request.ts';
+import { type KnownApproval } from '#projections/approvals.ts';
 import { withApproval } from './require-approval.ts';
 
 export interface ApprovalRow {
@@ -50,7 +43,7 @@ export interface Viewer {
   readonly seesAll: boolean;
 }
 
-const PAST_ROWS = 50; // Recent decisions only; the audit log has all of them.
+const CLOSED_ROWS_MAX = 50; // Recent decisions only; the audit log has all of them.
 
 export type ApprovalsService = ReturnType<typeof approvalsService>;
 
@@ -77,15 +70,15 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
         [facts.by, accountableActor(facts.by)].includes(viewer.actor) ||
         mayApprove(facts, viewer.acts);
       const open = approvals.open(nowMs).filter(isVisible);
-      const past = [...approvals.all()]
+      const closed = [...approvals.all()]
         .filter((item) => !isOpen(item, nowMs) && isVisible(item))
-        .slice(-PAST_ROWS);
-      return [...open.reverse(), ...past.reverse()].map((approval) => {
+        .slice(-CLOSED_ROWS_MAX);
+      return [...open.reverse(), ...closed.reverse()].map((approval) => {
         const isOwn = accountableActor(approval.facts.by) === accountableActor(viewer.actor);
-        const isPerson = viewer.actor.startsWith('operator/');
+        const isOperator = viewer.actor.startsWith('operator/');
         return {
           ...rowOf(approval, nowMs),
-          mayApprove: isPerson && !isOwn && mayApprove(approval.facts, viewer.acts),
+          mayApprove: isOperator && !isOwn && mayApprove(approval.facts, viewer.acts),
           isOwn,
         };
       });
@@ -109,16 +102,16 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
     async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
       await awaitReadModels(deps); // Include changes that another gateway has just recorded.
       const counts = countApprovers();
-      const fewest = Math.min(
+      const fewestApprovers = Math.min(
         ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),
       );
-      const command = { type: 'DemandConsent' as const, acts, persons: fewest, at: by.atMs };
+      const command = { type: 'DemandConsent' as const, acts, persons: fewestApprovers, at: by.atMs };
       const set = async (): Promise<void> => {
         await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
       };
-      const ended = approvals.demandedFor.filter((act) => !acts.includes(act));
-      if (ended.length === 0 || by.actor === 'cli') return set();
-      const about = { acts: ended.join(', ') };
+      const relaxedActions = approvals.demandedFor.filter((act) => !acts.includes(act));
+      if (relaxedActions.length === 0 || by.actor === 'cli') return set();
+      const about = { acts: relaxedActions.join(', ') };
       return withApproval(deps, { act: 'end-consent', about, exactly: { acts } }, by, set);
     },
   };

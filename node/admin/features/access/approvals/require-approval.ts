@@ -71,11 +71,13 @@ export async function requestApproval(
     );
   }
   const digest = digestOf(action);
-  const own = approvals.open(by.atMs).filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
-  const approved = own.find(({ status }) => status === 'approved');
+  const ownRequests = approvals
+    .open(by.atMs)
+    .filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
+  const approved = ownRequests.find(({ status }) => status === 'approved');
   if (approved) return approved.facts.approvalId;
-  const approvalId = own[0]?.facts.approvalId ?? randomUUID();
-  if (own.length === 0) {
+  const approvalId = ownRequests[0]?.facts.approvalId ?? randomUUID();
+  if (ownRequests.length === 0) {
     const command = { type: 'AskApproval', approvalId, act, about, digest, by: by.actor } as const;
     await perform(deps, approvalDecider, approvalStream(approvalId), command, stepOf(by, 'ask'));
   }

@@ -5,10 +5,10 @@
  * The local command line needs no approval: its user has access to the data folder and may be the only operator left.
  */
 
-import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
-import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
+import { type AdminContext } from '#node/admin/server/api/context.ts';
+import { type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 
 interface ApproverCredentials {
   readonly name: string;
@@ -25,8 +25,8 @@ export async function approvedReason(
 ): Promise<string> {
   const { demandedFor } = await ctx.services.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
-  const first = accountableActor(ctx.caller?.actor ?? '');
-  if (!first.startsWith('operator/')) {
+  const requester = accountableActor(ctx.caller?.actor ?? '');
+  if (!requester.startsWith('operator/')) {
     throw new AdminRefusal(
       'not-allowed',
       'This action requires four-eyes approval. Use a token that an operator created.',
@@ -34,18 +34,18 @@ export async function approvedReason(
   }
   if (!second)
     throw new AdminRefusal('needs-consent', 'A second operator must enter their name and password here.');
-  const other = await ctx.signIn.secondPerson(second, ctx.address);
-  if (!other || other.mustChange || other.mustSetUpFactor) {
+  const approver = await ctx.signIn.secondPerson(second, ctx.address);
+  if (!approver || approver.mustChange || approver.mustSetUpFactor) {
     throw new AdminRefusal(
       'not-allowed',
       "The second operator's name, password or code is incorrect. Operators who use only passkeys or single sign-on cannot approve here; in that case, run sealgate cluster recover on the host.",
     );
   }
-  if (other.actor === first || !ctx.access.approvableWith(other.procedures).includes(act)) {
+  if (approver.actor === requester || !ctx.access.approvableWith(approver.procedures).includes(act)) {
     throw new AdminRefusal(
       'not-allowed',
       'The approver must be a different operator who is also allowed to do this.',
     );
   }
-  return `${reason} (agreed by ${other.actor})`;
+  return `${reason} (agreed by ${approver.actor})`;
 }

@@ -22,7 +22,7 @@ import { openSecret, openTicket } from './sealed-values.ts';
 import { type Account, digestOf } from './sessions.ts';
 import { attempt, isWritable, type SignInDeps, selfActor, withTimeout } from './sign-in-deps.ts';
 
-const USED_PROOFS_MAX = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
+const REPLAY_CACHE_MAX = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
 
 export interface Credentials {
   /** Optional when signing in with only a passkey. */
@@ -57,11 +57,11 @@ export class Authenticator {
   readonly counts = { signedIn: 0, wrong: 0, wait: 0 };
   readonly #deps: SignInDeps;
   readonly #operators: OperatorsService;
-  readonly #passwords = createLockout();
+  readonly #passwordLockout = createLockout();
   /** A separate lockout, so that knowing the password is not enough to reset it. */
-  readonly #codes = createLockout();
+  readonly #codeLockout = createLockout();
   /** Replay protection for when the event log is not writable. */
-  #used: readonly string[] = [];
+  #replayCache: readonly string[] = [];
 
   constructor(deps: SignInDeps, operators: OperatorsService) {
     this.#deps = deps;
@@ -70,7 +70,7 @@ export class Authenticator {
 
   /** Checks all factors that the operator needs. */
   async authenticate(credentials: Credentials, address: string): Promise<AuthenticationResult> {
-    if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
+    if (credentials.password === undefined) return this.#passkeyOnlySignIn(credentials, address);
     const first = await this.password(credentials.name ?? '', credentials.password, address);
     return first.kind === 'proven' ? this.secondStep(first, credentials, address) : first;
   }
@@ -81,14 +81,14 @@ export class Authenticator {
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
     // locked.
     const lockoutKey = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
-    const waitMs = this.#passwords.attempt(lockoutKey, address, nowMs());
-    if (waitMs > 0) return this.#wait(waitMs);
+    const waitMs = this.#passwordLockout.attempt(lockoutKey, address, nowMs());
+    if (waitMs > 0) return this.#lockedOut(waitMs);
     await waitForCluster(this.#deps);
     const found = await this.#operators.credential(name);
     const account = found?.enabled === true ? found : null;
     const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
-    if (!account || !isCorrect) return this.#wrong('wrong', address);
-    this.#passwords.succeeded(lockoutKey, address);
+    if (!account || !isCorrect) return this.#fail('wrong', address);
+    this.#passwordLockout.succeeded(lockoutKey, address);
     if (isBreakGlass) return { kind: 'proven', account, method: 'break-glass' };
     if (models.signIn.subjectOf(name) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'password' };
@@ -103,8 +103,8 @@ export class Authenticator {
     const factors = this.#deps.models.signIn.credentialsOf(id);
     if (first.method === 'break-glass' || !hasFactor(factors)) return first;
     if (passkey !== undefined) {
-      if (await this.#hasSigned(id, passkey)) return { ...first, method: 'passkey' };
-      return this.#wrong('wrong-second-step', address, id);
+      if (await this.#verifyPasskey(id, passkey)) return { ...first, method: 'passkey' };
+      return this.#fail('wrong-second-step', address, id);
     }
     if (code === undefined) {
       return {
@@ -114,12 +114,12 @@ export class Authenticator {
       };
     }
     if (!(await isWritable(this.#deps))) return { kind: 'no-codes-now' };
-    const waitMs = this.#codes.attempt(id, address, this.#deps.nowMs());
-    if (waitMs > 0) return this.#wait(waitMs);
+    const waitMs = this.#codeLockout.attempt(id, address, this.#deps.nowMs());
+    if (waitMs > 0) return this.#lockedOut(waitMs);
     try {
       const method = await this.#useCode(id, code);
-      if (method === null) return this.#wrong('wrong-second-step', address, id);
-      this.#codes.succeeded(id, address);
+      if (method === null) return this.#fail('wrong-second-step', address, id);
+      this.#codeLockout.succeeded(id, address);
       return { ...first, method };
     } catch (error) {
       if (error instanceof AdminRefusal) return { kind: 'no-codes-now' };
@@ -133,7 +133,7 @@ export class Authenticator {
    * sufficient alongside an open one. Recovery codes are not accepted this way, because they would stay valid forever.
    */
   async reauthenticate(credentials: Credentials, address: string): Promise<AuthenticationResult> {
-    if (credentials.password === undefined) return this.#passkeyAlone(credentials, address);
+    if (credentials.password === undefined) return this.#passkeyOnlySignIn(credentials, address);
     const first = await this.password(credentials.name ?? '', credentials.password, address);
     if (first.kind !== 'proven') return first;
     const second = await this.secondStep(first, credentials, address);
@@ -142,31 +142,31 @@ export class Authenticator {
     const { code = '' } = credentials;
     if (second.kind !== 'no-codes-now' || app === null || !isTotpShaped(code)) return second;
     const at = this.#deps.nowMs();
-    const waitMs = this.#codes.attempt(id, address, at);
-    if (waitMs > 0) return this.#wait(waitMs);
+    const waitMs = this.#codeLockout.attempt(id, address, at);
+    if (waitMs > 0) return this.#lockedOut(waitMs);
     const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
     if (step === null || !this.#isFirstUse(`${id} ${step}`))
-      return this.#wrong('wrong-second-step', address, id);
-    this.#codes.succeeded(id, address);
+      return this.#fail('wrong-second-step', address, id);
+    this.#codeLockout.succeeded(id, address);
     return { ...first, method: 'app' };
   }
 
-  #isFirstUse(proof: string): boolean {
-    if (this.#used.includes(proof)) return false;
-    this.#used = [...this.#used, proof].slice(-USED_PROOFS_MAX);
+  #isFirstUse(oneTimeValue: string): boolean {
+    if (this.#replayCache.includes(oneTimeValue)) return false;
+    this.#replayCache = [...this.#replayCache, oneTimeValue].slice(-REPLAY_CACHE_MAX);
     return true;
   }
 
   /** A passkey counts as two factors only if the authenticator verified a PIN or biometric. */
-  async #passkeyAlone({ name, passkey }: Credentials, address: string): Promise<AuthenticationResult> {
+  async #passkeyOnlySignIn({ name, passkey }: Credentials, address: string): Promise<AuthenticationResult> {
     const { signIn } = this.#deps.models;
     const claim = passkey && claimOfPasskey(passkey.told); // legacy name
     const id = claim?.isVerified
       ? signIn.findOperator((factors) => factors.passkeys.some((p) => p.id === claim.id))
       : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
-    if (!passkey || !account?.enabled || !(await this.#hasSigned(account.id, passkey))) {
-      return this.#wrong('wrong', address);
+    if (!passkey || !account?.enabled || !(await this.#verifyPasskey(account.id, passkey))) {
+      return this.#fail('wrong', address);
     }
     if (signIn.subjectOf(account.id) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'passkey' };
@@ -178,45 +178,63 @@ export class Authenticator {
     // Recovery codes must work even when the `keys` process is down.
     if (app && isTotpShaped(code)) {
       const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
-      if (step === null || this.#used.includes(`${operator} ${step}`)) return null;
-      return (await this.#use(operator, { type: 'UseAppCode', secret: app.secret, step, at })) ? 'app' : null;
+      if (step === null || this.#replayCache.includes(`${operator} ${step}`)) return null;
+      return (await this.#markUsed(operator, { type: 'UseAppCode', secret: app.secret, step, at }))
+        ? 'app'
+        : null;
     }
-    const isUsed = await this.#use(operator, { type: 'UseRecoveryCode', digest: recoveryDigest(code), at });
+    const isUsed = await this.#markUsed(operator, {
+      type: 'UseRecoveryCode',
+      digest: recoveryDigest(code),
+      at,
+    });
     return isUsed ? 'recovery-code' : null;
   }
 
   /** Works without a writable event log: unlike a code on a screen, the signature is seen only by the browser and the gateway. */
-  async #hasSigned(
+  async #verifyPasskey(
     operator: string,
     { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name
   ): Promise<boolean> {
     const deps = this.#deps;
     const factors = deps.models.signIn.credentialsOf(operator);
-    const claimed = claimOfPasskey(response)?.id;
-    const known = factors.passkeys.find(({ id }) => id === claimed);
-    if (!known || (await openTicket(deps, 'challenge', challenge)) === null) return false;
-    if (!signingPasskey(response, [{ ...known, atMs: known.at }], challenge, relyingPartyOf(known.origin)))
+    const credentialId = claimOfPasskey(response)?.id;
+    const storedPasskey = factors.passkeys.find(({ id }) => id === credentialId);
+    if (!storedPasskey || (await openTicket(deps, 'challenge', challenge)) === null) return false;
+    if (
+      !signingPasskey(
+        response,
+        [{ ...storedPasskey, atMs: storedPasskey.at }],
+        challenge,
+        relyingPartyOf(storedPasskey.origin),
+      )
+    )
       return false;
     const digest = digestOf(challenge);
     if (factors.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
     if (!(await isWritable(deps))) return true;
-    const command = { type: 'UsePasskey', id: known.id, challenge: digest, at: deps.nowMs() } as const;
-    return (await withTimeout(this.#use(operator, command))) !== false;
+    const command = {
+      type: 'UsePasskey',
+      id: storedPasskey.id,
+      challenge: digest,
+      at: deps.nowMs(),
+    } as const;
+    return (await withTimeout(this.#markUsed(operator, command))) !== false;
   }
 
-  async #use(operator: string, command: CredentialsCommand): Promise<boolean> {
+  async #markUsed(operator: string, command: CredentialsCommand): Promise<boolean> {
     const by = selfActor(operator, command.at);
     const done = await attempt(this.#deps, credentialsDecider, credentialsStream(operator), command, by);
     return done.kind === 'done';
   }
 
-  #wait(waitMs: number): AuthenticationFailure {
+  #lockedOut(waitMs: number): AuthenticationFailure {
     this.counts.wait += 1;
     return { kind: 'wait', waitMs };
   }
 
   /** The name is logged only with a correct password, because people mistype their password into that field. */
-  #wrong(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
+  #fail(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
     this.counts.wrong += 1;
     this.#deps.log.warn({ address, operator }, 'sign-in failed');
     return { kind };

@@ -4,7 +4,7 @@ import { credentialsDecider, credentialsStream, type Identity } from '#domain/ad
 import { isRole } from '#domain/admin/operators/role.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type Person, valuesOf } from './oidc-client.ts';
+import { claimValues, type ProviderUser } from './oidc-client.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { hashPassword } from './password.ts';
 import type { Account } from './sessions.ts';
@@ -13,13 +13,13 @@ import { record, type SignInDeps, selfActor } from './sign-in-deps.ts';
 const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
 const NAME_CHARS_MAX = 200;
 
-export type Found =
+export type OperatorMatch =
   | { readonly kind: 'found'; readonly account: Account }
   /** Includes the subject, so that the user can ask an administrator to link it. */
   | { readonly kind: 'not-bound'; readonly subject: string }
   | { readonly kind: 'no-role' };
 
-const boundTo = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
+const linkedOperator = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
   models.signIn.findOperator(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
 
 export async function bind(
@@ -28,7 +28,7 @@ export async function bind(
   identity: Identity | null,
   by: Actor,
 ): Promise<void> {
-  const other = identity && boundTo(deps, identity);
+  const other = identity && linkedOperator(deps, identity);
   if (other !== null && other !== id) {
     throw new AdminRefusal('already-known', `This identity is already linked to the operator ${other}.`);
   }
@@ -40,35 +40,35 @@ export async function operatorFor(
   deps: SignInDeps,
   operators: OperatorsService,
   provider: Provider,
-  { subject, claims }: Person,
-): Promise<Found> {
+  { subject, claims }: ProviderUser,
+): Promise<OperatorMatch> {
   const identity = { issuer: provider.issuer, subject };
   const by = (): Actor => ({
     ...selfActor('', deps.nowMs(), `claim ${provider.rolesClaim} of ${provider.name}`),
     actor: 'system',
   });
-  let id = boundTo(deps, identity);
+  let id = linkedOperator(deps, identity);
   if (provider.rolesClaim !== '') {
-    const values = valuesOf(claims, provider.rolesClaim);
+    const values = claimValues(claims, provider.rolesClaim);
     const mappedRoles = provider.roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
-    const chosen = {
+    const assignedRoles = {
       roles: mappedRoles.filter(isRole),
       ownRoles: mappedRoles.filter((role) => !isRole(role)),
     };
     if (mappedRoles.length === 0) return { kind: 'no-role' };
     if (id === null) {
-      id = idOf(claims);
+      id = operatorIdFrom(claims);
       if (id === '' || (await operators.credential(id)) !== null) return { kind: 'not-bound', subject };
-      const name = (valuesOf(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
+      const name = (claimValues(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
       const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Never disclosed.
-      await operators.create({ id, name, ...chosen, passwordHash, mustChange: false }, by());
+      await operators.create({ id, name, ...assignedRoles, passwordHash, mustChange: false }, by());
       await bind(deps, id, identity, by());
     }
-    const known = await operators.credential(id);
-    const currentRoles = new Set([...(known?.roles ?? []), ...(known?.ownRoles ?? [])]);
+    const existing = await operators.credential(id);
+    const currentRoles = new Set([...(existing?.roles ?? []), ...(existing?.ownRoles ?? [])]);
     const isSame =
       mappedRoles.every((role) => currentRoles.has(role)) && currentRoles.size === new Set(mappedRoles).size;
-    if (known?.enabled && !isSame) await operators.setRoles({ id, ...chosen }, by());
+    if (existing?.enabled && !isSame) await operators.setRoles({ id, ...assignedRoles }, by());
   }
   const account = id === null ? null : await operators.credential(id);
   if (account === null) return { kind: 'not-bound', subject };
@@ -76,8 +76,8 @@ export async function operatorFor(
 }
 
 /** Derives the ID of a new operator. */
-function idOf(claims: Person['claims']): string {
-  const [name = ''] = ['preferred_username', 'email', 'sub'].flatMap((claim) => valuesOf(claims, claim));
+function operatorIdFrom(claims: ProviderUser['claims']): string {
+  const [name = ''] = ['preferred_username', 'email', 'sub'].flatMap((claim) => claimValues(claims, claim));
   return (name.toLowerCase().split('@')[0] ?? '')
     .replace(/[^a-z0-9._-]+/g, '-')
     .replace(/^[._-]+/, '')

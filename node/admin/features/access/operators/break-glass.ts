@@ -13,37 +13,37 @@ import { hashPassword, readablePassword } from './password.ts';
 import { knownSessions, rowOf, type SessionDeps, type SessionRow } from './sessions.ts';
 import { attempt, record } from './sign-in-deps.ts';
 
-const ID = 'break-glass';
+const BREAK_GLASS_ID = 'break-glass';
 
 export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsService, by: Actor) {
-  const known = await operators.credential(ID);
-  if (known !== null && deps.models.signIn.settings.breakGlass !== ID && known.enabled) {
+  const existing = await operators.credential(BREAK_GLASS_ID);
+  if (existing !== null && deps.models.signIn.settings.breakGlass !== BREAK_GLASS_ID && existing.enabled) {
     throw new AdminRefusal(
       'already-known',
-      `A regular operator is named ${ID}. Disable that operator first.`,
+      `A regular operator is named ${BREAK_GLASS_ID}. Disable that operator first.`,
     );
   }
   // A request ID can be used only once, for one stream.
   const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
   // Record this first, so that the account never works without raising an alert.
-  const command = { type: 'ChooseBreakGlass', operator: ID, at: by.atMs } as const;
+  const command = { type: 'ChooseBreakGlass', operator: BREAK_GLASS_ID, at: by.atMs } as const;
   await record(deps, signInDecider, SIGN_IN_STREAM, command, step('choose'));
   const password = readablePassword();
-  const account = { id: ID, passwordHash: await hashPassword(password), mustChange: false };
+  const account = { id: BREAK_GLASS_ID, passwordHash: await hashPassword(password), mustChange: false };
   const roles = ['administrator'] as const;
-  if (known === null) await operators.create({ ...account, name: '', roles }, step('create'));
+  if (existing === null) await operators.create({ ...account, name: '', roles }, step('create'));
   else {
     // Otherwise a previous owner of this name could sign in as administrator by passkey or identity provider, without
     // an alert.
     const remove = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
-    await attempt(deps, credentialsDecider, credentialsStream(ID), remove, step('factors'));
-    await bind(deps, ID, null, step('unbind'));
+    await attempt(deps, credentialsDecider, credentialsStream(BREAK_GLASS_ID), remove, step('factors'));
+    await bind(deps, BREAK_GLASS_ID, null, step('unbind'));
     await operators.setPassword(account, step('password'));
-    await operators.setScope({ id: ID, organisation: null }, step('scope'));
-    await operators.setRoles({ id: ID, roles, ownRoles: [] }, step('roles'));
-    await operators.setEnabled({ id: ID, enabled: true }, step('enable'));
+    await operators.setScope({ id: BREAK_GLASS_ID, organisation: null }, step('scope'));
+    await operators.setRoles({ id: BREAK_GLASS_ID, roles, ownRoles: [] }, step('roles'));
+    await operators.setEnabled({ id: BREAK_GLASS_ID, enabled: true }, step('enable'));
   }
-  return { id: ID, password };
+  return { id: BREAK_GLASS_ID, password };
 }
 
 /** Unacknowledged sign-ins, including those not yet in the event log. */
@@ -54,11 +54,11 @@ export function breakGlassUses(deps: SessionDeps): SessionRow[] {
     .map(([id, session]) => rowOf(id, session));
 }
 
-export async function acknowledge(deps: SessionDeps, wanted: readonly string[] | undefined, by: Actor) {
+export async function acknowledge(deps: SessionDeps, sessionIds: readonly string[] | undefined, by: Actor) {
   if (by.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
     throw new AdminRefusal('not-allowed', 'Another operator has to acknowledge the use of this account.');
   }
-  const uses = breakGlassUses(deps).filter(({ id }) => wanted?.includes(id) ?? true);
+  const uses = breakGlassUses(deps).filter(({ id }) => sessionIds?.includes(id) ?? true);
   const command = { type: 'AcknowledgeBreakGlass', sessions: uses.map(({ id }) => id), at: by.atMs } as const;
   await record(deps, signInDecider, SIGN_IN_STREAM, command, by);
   return uses;

@@ -8,7 +8,7 @@
 import type { Configuration, CustomFetch } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import { type Checks, openSecret } from './sealed-values.ts';
+import { type OidcChecks, openSecret } from './sealed-values.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
 /** A page rather than a procedure: a browser arriving from another site sends no cookie, and the API would reject it. */
@@ -16,7 +16,7 @@ const RETURN_PATH = '/sign-in/return';
 const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // A user is waiting; a key set is a few kilobytes.
 const PROBLEM_CHARS_MAX = 400;
 
-export interface Person {
+export interface ProviderUser {
   readonly subject: string;
   /** When the user last authenticated at the provider; 0 if it does not say. */
   readonly provenAtMs: number;
@@ -83,7 +83,7 @@ export async function authorizationUrl(
   { scopes }: Provider,
   page: string,
   reauthenticate: boolean,
-): Promise<{ url: string; checks: Checks }> {
+): Promise<{ url: string; checks: OidcChecks }> {
   const oidc = await import('openid-client');
   const [state, nonce, verifier] = [oidc.randomState(), oidc.randomNonce(), oidc.randomPKCECodeVerifier()];
   const url = oidc.buildAuthorizationUrl(configuration, {
@@ -99,12 +99,12 @@ export async function authorizationUrl(
 }
 
 /** `query` is the query string that the browser returned with. */
-export async function personOf(
+export async function completeAuthorization(
   configuration: Configuration,
   { rolesClaim }: Provider,
   query: string,
-  { page, state, nonce, verifier }: Checks,
-): Promise<Person> {
+  { page, state, nonce, verifier }: OidcChecks,
+): Promise<ProviderUser> {
   const oidc = await import('openid-client');
   const callbackUrl = new URL(page + RETURN_PATH);
   callbackUrl.search = query;
@@ -117,7 +117,7 @@ export async function personOf(
   const token = tokens.claims();
   if (!token) throw new Error('no ID token');
   // Core §5.4: in this flow, a provider may return scope claims only from the UserInfo endpoint.
-  const needsUserInfo = rolesClaim !== '' && valuesOf(token, rolesClaim).length === 0;
+  const needsUserInfo = rolesClaim !== '' && claimValues(token, rolesClaim).length === 0;
   const userInfo =
     needsUserInfo && configuration.serverMetadata().userinfo_endpoint
       ? await oidc.fetchUserInfo(configuration, tokens.access_token, token.sub)
@@ -126,9 +126,9 @@ export async function personOf(
 }
 
 /** The string values of a claim. Dotted names such as Keycloak's `realm_access.roles` select nested claims. */
-export function valuesOf(claims: Person['claims'], name: string): string[] {
-  const inner = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
-  return [claims[name] ?? name.split('.').reduce(inner, claims)]
+export function claimValues(claims: ProviderUser['claims'], name: string): string[] {
+  const nestedClaim = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
+  return [claims[name] ?? name.split('.').reduce(nestedClaim, claims)]
     .flat()
     .filter((item) => typeof item === 'string');
 }

@@ -5,8 +5,8 @@
 import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
-import { type Found, operatorFor } from './bind-operator.ts';
-import { authorizationUrl, discover, personOf, problemOf } from './oidc-client.ts';
+import { type OperatorMatch, operatorFor } from './bind-operator.ts';
+import { authorizationUrl, completeAuthorization, discover, problemOf } from './oidc-client.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { openTicket, sealTicket } from './sealed-values.ts';
 import type { Account } from './sessions.ts';
@@ -19,27 +19,27 @@ const FAILURE_TTL_MS = 5_000;
 /** Unauthenticated callers get no details; `web` logs the reason. */
 const FAILED = { kind: 'failed' } as const;
 
-type Begun =
+type BeginResult =
   | { readonly kind: 'go'; readonly url: string; readonly state: string; readonly ticket: string }
   /** The provider is not configured for this origin of the admin UI. */
   | { readonly kind: 'other-page' }
   | typeof FAILED;
 
-type Returned =
+type FinishResult =
   | {
       readonly kind: 'found';
       readonly account: Account;
       readonly provenAtMs: number;
       readonly confirms: string | null;
     }
-  | Exclude<Found, { kind: 'found' }>
+  | Exclude<OperatorMatch, { kind: 'found' }>
   | { readonly kind: 'wait'; readonly waitMs: number }
   | typeof FAILED;
 
 export interface OidcSignIn {
   /** `confirms` is the session being re-authenticated, or null for a new sign-in. */
-  begin(page: string, confirms: string | null): Promise<Begun>;
-  finish(back: { readonly ticket: string; readonly query: string }, address: string): Promise<Returned>;
+  begin(page: string, confirms: string | null): Promise<BeginResult>;
+  finish(back: { readonly ticket: string; readonly query: string }, address: string): Promise<FinishResult>;
 }
 
 export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcSignIn {
@@ -71,15 +71,20 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
       if (waitMs > 0) return { kind: 'wait', waitMs };
       try {
         const { provider } = deps.models.signIn.settings;
-        const started = await openTicket(deps, 'provider', ticket);
-        if (!provider || started?.issuer !== provider.issuer)
+        const pendingSignIn = await openTicket(deps, 'provider', ticket);
+        if (!provider || pendingSignIn?.issuer !== provider.issuer)
           throw new Error('the sign-in was not started here, or has expired');
-        const person = await personOf(await configurationOf(provider), provider, query, started);
+        const providerUser = await completeAuthorization(
+          await configurationOf(provider),
+          provider,
+          query,
+          pendingSignIn,
+        );
         lockout.succeeded(networkOf(address), address);
-        const found = await operatorFor(deps, operators, provider, person);
+        const found = await operatorFor(deps, operators, provider, providerUser);
         if (found.kind === 'found')
-          return { ...found, provenAtMs: person.provenAtMs, confirms: started.confirms };
-        deps.log.warn({ address, subject: person.subject, why: found.kind }, 'sign-in failed');
+          return { ...found, provenAtMs: providerUser.provenAtMs, confirms: pendingSignIn.confirms };
+        deps.log.warn({ address, subject: providerUser.subject, why: found.kind }, 'sign-in failed');
         return found;
       } catch (error) {
         return failed(error);

@@ -40,7 +40,7 @@ export function operatorsService(deps: ServiceDeps) {
     };
     return { id: operatorId, name, ...rights, enabled: status === 'enabled', mustChange };
   };
-  const checkKnown = (names: readonly string[] = []): void => {
+  const requireKnownRoles = (names: readonly string[] = []): void => {
     const unknown = names.find((name) => !roles.all.has(name));
     if (unknown === undefined) return;
     throw new AdminRefusal(
@@ -66,7 +66,7 @@ export function operatorsService(deps: ServiceDeps) {
       return found ? { ...rowOf(found), passwordHash: found.passwordHash } : null;
     },
     async create({ id, ...fields }: NewOperator, by: Actor) {
-      checkKnown(fields.ownRoles);
+      requireKnownRoles(fields.ownRoles);
       if (fields.organisation !== undefined) knownOrganisation(deps.models, fields.organisation);
       const command = { type: 'AddOperator', operatorId: id, ...fields } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
@@ -80,11 +80,11 @@ export function operatorsService(deps: ServiceDeps) {
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     /** If `ownRoles` is omitted, the custom roles are unchanged. */
-    async setRoles({ id, ...chosen }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, by: Actor) {
-      checkKnown(chosen.ownRoles);
+    async setRoles({ id, ...assignedRoles }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, by: Actor) {
+      requireKnownRoles(assignedRoles.ownRoles);
       const command = {
         type: 'ChangeRoles',
-        ...chosen,
+        ...assignedRoles,
         otherAdministrators: otherAdministrators(id),
       } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);

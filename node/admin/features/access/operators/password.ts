@@ -27,7 +27,12 @@ interface Cost {
 let running = 0;
 const waiting: (() => void)[] = [];
 
-async function tagOf(password: string, salt: Uint8Array, length: number, cost: Cost): Promise<Uint8Array> {
+async function argon2Hash(
+  password: string,
+  salt: Uint8Array,
+  length: number,
+  cost: Cost,
+): Promise<Uint8Array> {
   if (running >= VERIFY_CONCURRENCY) {
     if (waiting.length >= VERIFY_WAITING_MAX) {
       throw Object.assign(new Error('too many concurrent sign-ins'), { code: 'busy' });
@@ -54,7 +59,7 @@ const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base6
 export async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(SALT_BYTES);
   const cost = { memory: MEMORY_KIB, passes: PASSES, parallelism: LANES };
-  const tag = await tagOf(password, salt, TAG_BYTES, cost);
+  const tag = await argon2Hash(password, salt, TAG_BYTES, cost);
   return `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${base64(salt)}$${base64(tag)}`;
 }
 
@@ -73,18 +78,20 @@ export async function passwordMatches(password: string, phc: string): Promise<bo
   const [, m, t, p, salt = '', tag = ''] = match;
   const expected = Buffer.from(tag, 'base64');
   const cost = { memory: Number(m), passes: Number(t), parallelism: Number(p) };
-  const actual = await tagOf(password, Buffer.from(salt, 'base64'), expected.length, cost);
+  const actual = await argon2Hash(password, Buffer.from(salt, 'base64'), expected.length, cost);
   return timingSafeEqual(actual, expected);
 }
 
 /** Omits look-alike characters. 5 groups of 4 from 31 characters give 99 bits. */
-const READABLE = 'abcdefghjkmnpqrstuvwxyz23456789';
+const READABLE_ALPHABET = 'abcdefghjkmnpqrstuvwxyz23456789';
 const GROUPS = 5;
 const GROUP_CHARS = 4;
 
 /** A password that can be read aloud and typed from paper: `kq7m-2xhd-…`. */
 export function readablePassword(): string {
   const group = (): string =>
-    Array.from({ length: GROUP_CHARS }, () => READABLE[randomInt(READABLE.length)]).join('');
+    Array.from({ length: GROUP_CHARS }, () => READABLE_ALPHABET[randomInt(READABLE_ALPHABET.length)]).join(
+      '',
+    );
   return Array.from({ length: GROUPS }, group).join('-');
 }

@@ -16,7 +16,7 @@ export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<s
   Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(throwRefusal)).toString();
 
 /** What a sign-in at the identity provider is checked against when the browser returns. */
-export interface Checks {
+export interface OidcChecks {
   readonly page: string;
   readonly state: string;
   readonly nonce: string;
@@ -24,36 +24,36 @@ export interface Checks {
 }
 
 /** The payload of each kind of ticket. */
-interface Tickets {
+interface TicketPayloads {
   /** Sealing makes each ticket unique, so the ticket itself serves as the challenge. */
   readonly challenge: Record<never, never>;
   readonly app: { readonly operator: string; readonly secret: string };
   /** `confirms` is the session to confirm; null for a sign-in. */
-  readonly provider: Checks & { readonly issuer: string; readonly confirms: string | null };
+  readonly provider: OidcChecks & { readonly issuer: string; readonly confirms: string | null };
 }
 
-export function sealTicket<Kind extends keyof Tickets>(
+export function sealTicket<Kind extends keyof TicketPayloads>(
   { keys, nowMs }: SignInDeps,
   kind: Kind,
-  holds: Tickets[Kind],
+  holds: TicketPayloads[Kind],
 ): Promise<string> {
   const data = Buffer.from(JSON.stringify({ kind, holds, atMs: nowMs() }));
   return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(throwRefusal);
 }
 
 /** Returns null if the ticket is invalid, of another kind or expired. */
-export async function openTicket<Kind extends keyof Tickets>(
+export async function openTicket<Kind extends keyof TicketPayloads>(
   { keys, nowMs }: SignInDeps,
   kind: Kind,
   token: string,
-): Promise<Tickets[Kind] | null> {
+): Promise<TicketPayloads[Kind] | null> {
   const data = await keys
     .openToken({ purpose: 'sign-in-ticket', token })
     .catch((error: Error) => (errorCode(error) === 'malformed' ? null : throwRefusal(error)));
   if (data === null) return null;
   const ticket = JSON.parse(Buffer.from(data).toString()) as {
     kind: string;
-    holds: Tickets[Kind];
+    holds: TicketPayloads[Kind];
     atMs: number;
   };
   return ticket.kind === kind && Math.abs(nowMs() - ticket.atMs) <= TICKET_MS ? ticket.holds : null;

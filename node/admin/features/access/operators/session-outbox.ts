@@ -19,9 +19,9 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { attempt, type SignInDeps, withTimeout } from './sign-in-deps.ts';
 
 const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they return.
-const FACTS_MAX = 2_000; // About 1 MB. Beyond that, events of expired sessions are dropped.
+const PENDING_EVENTS_MAX = 2_000; // About 1 MB. Beyond that, events of expired sessions are dropped.
 
-interface SessionFact {
+interface PendingSessionEvent {
   readonly id: string;
   readonly event: SessionEvent;
   readonly by: Actor;
@@ -29,9 +29,9 @@ interface SessionFact {
 
 export interface SessionOutbox {
   /** Oldest first. */
-  waiting(): readonly SessionFact[];
+  waiting(): readonly PendingSessionEvent[];
   /** Resolves once the event is in the event log, or after a timeout. Never rejects. */
-  add(fact: SessionFact): Promise<void>;
+  add(pending: PendingSessionEvent): Promise<void>;
   stop(): void;
 }
 
@@ -47,12 +47,12 @@ export function outboxFile(layout: Layout): OutboxStore {
 }
 
 export function sessionOutbox(deps: SignInDeps, store: OutboxStore): SessionOutbox {
-  let facts = loadFacts(deps, store);
+  let pendingEvents = loadPendingEvents(deps, store);
   let sending: Promise<void> | null = null;
-  const save = (next: SessionFact[]): void => {
-    facts = next;
+  const save = (next: PendingSessionEvent[]): void => {
+    pendingEvents = next;
     try {
-      store.write(JSON.stringify(facts));
+      store.write(JSON.stringify(pendingEvents));
     } catch (error) {
       // Not fatal: operators may be signing in to fix a full disk.
       deps.log.error({ error: (error as Error).message }, 'sessions are kept in memory only');
@@ -60,9 +60,9 @@ export function sessionOutbox(deps: SignInDeps, store: OutboxStore): SessionOutb
   };
   async function sendAll(): Promise<void> {
     if (!deps.models.signIn.takesSessions || !(await deps.ledger.status()).writable) return;
-    for (let fact = facts[0]; fact !== undefined; fact = facts[0]) {
-      await attempt(deps, sessionDecider, sessionStream(fact.id), fact.event, fact.by);
-      save(facts.filter((item) => item !== fact));
+    for (let pending = pendingEvents[0]; pending !== undefined; pending = pendingEvents[0]) {
+      await attempt(deps, sessionDecider, sessionStream(pending.id), pending.event, pending.by);
+      save(pendingEvents.filter((item) => item !== pending));
     }
   }
   function send(): Promise<void> {
@@ -75,14 +75,16 @@ export function sessionOutbox(deps: SignInDeps, store: OutboxStore): SessionOutb
       });
     return sending;
   }
-  const timer = setInterval(() => void (facts.length > 0 && send()), RETRY_MS).unref();
+  const timer = setInterval(() => void (pendingEvents.length > 0 && send()), RETRY_MS).unref();
   return {
-    waiting: () => facts,
-    async add(fact) {
-      const isOutdated = ({ id, event }: SessionFact): boolean =>
-        (id === fact.id && event.type === 'OperatorSessionUsed') ||
-        (facts.length >= FACTS_MAX && fact.event.at - event.at > SESSION_ABSOLUTE_MS && !raisesAlert(event));
-      save([...facts.filter((item) => !isOutdated(item)), fact]);
+    waiting: () => pendingEvents,
+    async add(pending) {
+      const isOutdated = ({ id, event }: PendingSessionEvent): boolean =>
+        (id === pending.id && event.type === 'OperatorSessionUsed') ||
+        (pendingEvents.length >= PENDING_EVENTS_MAX &&
+          pending.event.at - event.at > SESSION_ABSOLUTE_MS &&
+          !raisesAlert(event));
+      save([...pendingEvents.filter((item) => !isOutdated(item)), pending]);
       await withTimeout(send());
     },
     stop: () => clearInterval(timer),
@@ -92,9 +94,9 @@ export function sessionOutbox(deps: SignInDeps, store: OutboxStore): SessionOutb
 const raisesAlert = (event: SessionEvent): boolean =>
   event.type === 'OperatorSignedIn' && event.method === 'break-glass';
 
-function loadFacts({ log }: SignInDeps, store: OutboxStore): SessionFact[] {
+function loadPendingEvents({ log }: SignInDeps, store: OutboxStore): PendingSessionEvent[] {
   try {
-    return [...(JSON.parse(store.read() ?? '[]') as SessionFact[])];
+    return [...(JSON.parse(store.read() ?? '[]') as PendingSessionEvent[])];
   } catch (error) {
     log.error({ error: (error as Error).message }, 'cannot read pending session changes');
     return [];

@@ -18,7 +18,7 @@ const GUESSES_MIN = 1e10; // zxcvbn's top score, which is enough with lockout an
 const name = z.string().trim().min(1).max(NAME_CHARS_MAX);
 const password = z.string().min(1).max(PASSWORD_CHARS_MAX);
 const newPassword = z.string().min(PASSWORD_CHARS_MIN).max(PASSWORD_CHARS_MAX);
-const proof = z.strictObject({
+const credentialsInput = z.strictObject({
   password: password.optional(),
   code: z.string().trim().min(1).max(40).optional(),
   passkey: passkeyResponse.optional(),
@@ -56,7 +56,7 @@ export const sessionRouter = router({
   ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => {
       const { signIn } = ctx.signIn.deps.models;
-      const passkeys = signIn.findOperator((has) => has.passkeys.length > 0) !== null;
+      const passkeys = signIn.findOperator((factors) => factors.passkeys.length > 0) !== null;
       return { provider: signIn.settings.provider?.name ?? null, passkeys };
     },
   ),
@@ -68,7 +68,7 @@ export const sessionRouter = router({
 
   /** The result `wrong` reveals neither whether the account exists nor what was incorrect. */
   signIn: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
-    .input(proof.extend({ name: name.optional() }))
+    .input(credentialsInput.extend({ name: name.optional() }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
       const result = await signIn.authenticator.authenticate(input, address);
@@ -79,7 +79,7 @@ export const sessionRouter = router({
 
   /** Accepts the same credentials as a sign-in. */
   confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
-    .input(proof)
+    .input(credentialsInput)
     .mutation(async ({ ctx, input }) => {
       const { id, operator } = ownSession(ctx);
       const result = await ctx.signIn.authenticator.reauthenticate({ ...input, name: operator }, ctx.address);
@@ -118,11 +118,11 @@ export const sessionRouter = router({
 
   list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
-      const own = ownSession(ctx);
+      const ownSessionState = ownSession(ctx);
       const all = await openSessions(ctx.signIn.deps, ctx.signIn.operators);
       return all
-        .filter((row) => row.operator === own.operator)
-        .map((row) => ({ ...row, isThis: row.id === own.id }));
+        .filter((row) => row.operator === ownSessionState.operator)
+        .map((row) => ({ ...row, isThis: row.id === ownSessionState.id }));
     },
   ),
 
@@ -144,18 +144,18 @@ export const sessionRouter = router({
       const self = ctx.caller!.name;
       const session = sessionOf(signIn.deps, ctx.caller?.session?.id ?? '');
       // Check the actor, because another kind of caller may have the same name as an operator.
-      const proven =
+      const passwordCheck =
         by.actor === `operator/${self}`
           ? await signIn.authenticator.password(self, input.current, address)
           : null;
-      if (proven?.kind !== 'proven') throw unprocessable('the current password is incorrect');
-      if (proven.method === 'break-glass')
+      if (passwordCheck?.kind !== 'proven') throw unprocessable('the current password is incorrect');
+      if (passwordCheck.method === 'break-glass')
         throw unprocessable("the gateway generates this account's password");
       // Whoever set or saw the current password would still know it. Normalised as for hashing (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
         throw unprocessable('the new password must differ from the current one');
       }
-      if (await isGuessable(input.next, [self, proven.account.name, 'sealgate'], GUESSES_MIN)) {
+      if (await isGuessable(input.next, [self, passwordCheck.account.name, 'sealgate'], GUESSES_MIN)) {
         throw new AdminRefusal(
           'guessable',
           'This password is too easy to guess. Use several unrelated words.',
@@ -165,7 +165,7 @@ export const sessionRouter = router({
       await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
       // The password change has ended all of the operator's sessions, so open a new one for this browser.
       if (session === null) return;
-      const account = { ...proven.account, passwordHash };
+      const account = { ...passwordCheck.account, passwordHash };
       await replaceToken(ctx, await signIn.open(account, session.method, address, session.provenAt));
     }),
 

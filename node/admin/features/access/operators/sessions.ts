@@ -57,15 +57,15 @@ export function knownSessions(deps: SessionDeps): [string, Session][] {
 }
 
 /** The password hash has a random salt, so this digest cannot be used to guess the password. */
-export function stampOf({ models: { signIn } }: SignInDeps, { id, passwordHash }: Account): string {
+export function accountDigest({ models: { signIn } }: SignInDeps, { id, passwordHash }: Account): string {
   return digestOf(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.subjectOf(id)]));
 }
 
 /** Whether the account is unchanged since the session was opened. */
 export function matchesAccount(deps: SignInDeps, id: string, session: Session, account: Account): boolean {
-  const { generation, keeps } = deps.models.signIn.credentialsOf(account.id);
-  const hasSameFactors = generation === session.generation || keeps === id;
-  return account.enabled && hasSameFactors && session.stamp === stampOf(deps, account);
+  const { generation, keeps: survivingSessionId } = deps.models.signIn.credentialsOf(account.id);
+  const hasSameFactors = generation === session.generation || survivingSessionId === id;
+  return account.enabled && hasSameFactors && session.stamp === accountDigest(deps, account);
 }
 
 export const rowOf = (id: string, { operator, method, address, openedAt, usedAt }: Session): SessionRow => ({

@@ -11,13 +11,13 @@ import { type OidcSignIn, oidcSignIn } from './oidc-sign-in.ts';
 import type { OperatorRow, OperatorsService } from './operators-service.ts';
 import {
   type Account,
+  accountDigest,
   digestOf,
   endSession,
   knownSessions,
   matchesAccount,
   type SessionDeps,
   sessionOf,
-  stampOf,
 } from './sessions.ts';
 import { selfActor } from './sign-in-deps.ts';
 
@@ -53,7 +53,7 @@ export class SignIn {
   };
   readonly #access: AccessRules;
   /** A code is valid only once, but a command makes several requests. */
-  readonly #runs = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
+  readonly #commandRuns = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
 
   constructor(deps: SessionDeps, operators: OperatorsService, access: AccessRules) {
     this.#access = access;
@@ -73,8 +73,13 @@ export class SignIn {
     const token = randomBytes(TOKEN_BYTES).toString('base64url');
     const [operator, at] = [account.id, deps.nowMs()];
     const { generation } = deps.models.signIn.credentialsOf(operator);
-    const opening = { operator, method, address, stamp: stampOf(deps, account), generation };
-    const event = { type: 'OperatorSignedIn', ...opening, provenAt: Math.min(provenAtMs, at), at } as const;
+    const sessionFields = { operator, method, address, stamp: accountDigest(deps, account), generation };
+    const event = {
+      type: 'OperatorSignedIn',
+      ...sessionFields,
+      provenAt: Math.min(provenAtMs, at),
+      at,
+    } as const;
     this.counts.signedIn += 1;
     deps.log[method === 'break-glass' ? 'warn' : 'info']({ operator, address, method }, 'signed in');
     await deps.outbox.add({ id: digestOf(token), event, by: selfActor(operator, at) });
@@ -123,13 +128,13 @@ export class SignIn {
     if (hasFactor(factors)) {
       if (commandCode === null) return null;
       const nowMs = this.deps.nowMs();
-      for (const [old, { usedMs }] of this.#runs)
-        if (nowMs - usedMs > SESSION_IDLE_MS) this.#runs.delete(old);
+      for (const [old, { usedMs }] of this.#commandRuns)
+        if (nowMs - usedMs > SESSION_IDLE_MS) this.#commandRuns.delete(old);
       const key = digestOf(JSON.stringify([name, factors.generation, commandCode]));
       const isProven =
-        this.#runs.get(key)?.isProven ??
+        this.#commandRuns.get(key)?.isProven ??
         this.authenticator.secondStep(first, commandCode, address).then(({ kind }) => kind === 'proven');
-      this.#runs.set(key, { isProven, usedMs: nowMs });
+      this.#commandRuns.set(key, { isProven, usedMs: nowMs });
       if (!(await isProven)) return null;
     }
     return this.#caller(first.account, 'password');
@@ -138,8 +143,8 @@ export class SignIn {
   /** Authenticates an approver within another operator's request. Returns null on failure. */
   async secondPerson(credentials: Credentials, address: string): Promise<Caller | null> {
     const result = await this.authenticator.reauthenticate(credentials, address);
-    const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
-    return isPerson ? this.#caller(result.account, result.method) : null;
+    const isRegularOperator = result.kind === 'proven' && result.method !== 'break-glass';
+    return isRegularOperator ? this.#caller(result.account, result.method) : null;
   }
 
   #caller(account: Account, method: SignInMethod): Caller {

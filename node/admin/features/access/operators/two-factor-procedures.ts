@@ -18,8 +18,8 @@ import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
 import { record } from './sign-in-deps.ts';
 import { factorsOf } from './sign-in-service.ts';
 
-const ticket = z.string().max(1_000);
-export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) }); // legacy name
+const ticketInput = z.string().max(1_000);
+export const passkeyResponse = z.strictObject({ challenge: ticketInput, told: z.string().max(12_000) }); // legacy name
 /** `app`, `all` or a passkey ID. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
@@ -83,7 +83,7 @@ export const twoFactorProcedures = {
     }),
 
   addApp: changeWithRecoveryCodes
-    .input(z.strictObject({ ticket, code: z.string().max(40) }))
+    .input(z.strictObject({ ticket: ticketInput, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
       const { deps, operator, keeps, at, withCodes } = beginFactorChange(ctx);
       const started = await openTicket(deps, 'app', input.ticket);

@@ -23,29 +23,37 @@ export interface OrganisationRow {
 
 export function organisationsService(deps: ServiceDeps) {
   const { organisations, people, policy, operators } = deps.models;
-  const isOfAnother = (address: string, name: string): boolean =>
+  const belongsElsewhere = (address: string, name: string): boolean =>
     ![null, name].includes(people.organisationOf(address));
   const rowOf = (name: string): OrganisationRow => {
     const ownRules = policy.of(name).published !== null;
-    const common = ownRules ? undefined : policy.published?.book;
+    const sharedRuleSet = ownRules ? undefined : policy.published?.book;
     return {
       name,
       domains: [...people.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
       ownRules,
-      readElsewhere: common ? copyRecipients(common).filter((address) => isOfAnother(address, name)) : [],
+      readElsewhere: sharedRuleSet
+        ? copyRecipients(sharedRuleSet).filter((address) => belongsElsewhere(address, name))
+        : [],
       operators: [...operators.all()]
         .filter((item) => item.organisation === name)
         .map((item) => item.operatorId),
     };
   };
   /** Publishes the default rule set of a new gateway. */
-  async function publishFirstRules(name: string, by: Actor): Promise<void> {
+  async function publishDefaultRules(name: string, by: Actor): Promise<void> {
     const stream = ruleSetStream(name);
     // The event log treats the same ID as a repeat of the same request.
-    const as = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
+    const stepActor = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
     const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
-    await perform(deps, ruleSetDecider, stream, save, as('draft'));
-    await perform(deps, ruleSetDecider, stream, { type: 'PublishRuleBookDraft', at: by.atMs }, as('publish'));
+    await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
+    await perform(
+      deps,
+      ruleSetDecider,
+      stream,
+      { type: 'PublishRuleBookDraft', at: by.atMs },
+      stepActor('publish'),
+    );
   }
   return {
     /** The organisation named `first` is listed first. */
@@ -56,23 +64,23 @@ export function organisationsService(deps: ServiceDeps) {
       const command = { type: 'AddOrganisation', name } as const;
       await perform(deps, organisationDecider, organisationStream(name), command, by);
       // The shared rules may send copies to another company's archive or users.
-      if (policy.of(name).published === null) await publishFirstRules(name, by);
+      if (policy.of(name).published === null) await publishDefaultRules(name, by);
     },
     /** Fails while the organisation has mail domains or operators. */
     async remove({ name }: { name: string }, by: Actor) {
       const { domains, operators: members } = rowOf(knownOrganisation(deps.models, name));
-      const left = [...domains, ...members];
-      if (left.length > 0)
+      const remaining = [...domains, ...members];
+      if (remaining.length > 0)
         throw new AdminRefusal(
           'not-allowed',
-          `The organisation still has ${left.join(', ')}. Move them to another organisation first.`,
+          `The organisation still has ${remaining.join(', ')}. Move them to another organisation first.`,
         );
       await perform(deps, organisationDecider, organisationStream(name), { type: 'RemoveOrganisation' }, by);
     },
     /** Assigns a mail domain and its users to this organisation. */
     async giveDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
-      const chosen = knownOrganisation(deps.models, organisation);
-      const command = { type: 'ChooseOrganisation', organisation: chosen } as const;
+      const organisationName = knownOrganisation(deps.models, organisation);
+      const command = { type: 'ChooseOrganisation', organisation: organisationName } as const;
       await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
   };

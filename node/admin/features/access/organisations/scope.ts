@@ -14,10 +14,10 @@ export interface Scope {
   hasDomain(domain: string): boolean;
 }
 
-type People = Pick<ReadModels, 'people'>;
+type UserModels = Pick<ReadModels, 'people'>;
 
 /** In a past view, the scope covers what belonged to the organisation then and still does `today`. */
-export function scopeOf(models: People, organisation: string, today: People = models): Scope {
+export function scopeOf(models: UserModels, organisation: string, today: UserModels = models): Scope {
   const has = (address: string): boolean =>
     models.people.organisationOf(address) === organisation &&
     today.people.organisationOf(address) === organisation;

@@ -5,19 +5,19 @@
  */
 import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
-import { foundByTerms } from '#node/admin/features/mail/messages/trace-search.ts';
+import { matchesSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import { termsOf } from '#node/admin/features/mail/messages/trace-terms.ts';
 import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
 /** Matches are checked again against the visible part, so that a search cannot reveal other recipients. */
 export const scopedTraceView = (scope: Scope): TraceView => ({
-  of: (parts) => partsWithin(parts, scope),
-  isFoundBy: (request, spoolId, parts) => foundByTerms(request, spoolId, termsOf(parts)),
+  of: (parts) => visibleParts(parts, scope),
+  isFoundBy: (request, spoolId, parts) => matchesSearch(request, spoolId, termsOf(parts)),
 });
 
 /** Returns null if no part of the message belongs to the organisation. */
-function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
+function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
   const { received, decided, sent, acts, holds } = parts;
   const sender = received?.sender ?? null;
   const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
@@ -30,22 +30,30 @@ function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   if (addresses.size === 0) return null;
   const copies = new Set(visible?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
   // A bounce names every failed recipient, so it is shown only if all recipients are visible.
-  const isWhole = all.every((address) => addresses.has(address));
+  const areAllVisible = all.every((address) => addresses.has(address));
   return {
     received: received && {
       ...received,
       recipients: received.recipients.filter((address) => addresses.has(address)),
     },
     decided: decided && { ...decided, recipients: visible ?? [] },
-    sent: isWhole ? sent : sent.filter(({ queueId }) => copies.has(queueId)),
+    sent: areAllVisible ? sent : sent.filter(({ queueId }) => copies.has(queueId)),
     acts: acts?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
   };
 }
 
-const NOT_HELD = 'This message is not in quarantine.';
+const NOT_QUARANTINED = 'This message is not in quarantine.';
 const ROWS_MAX = 500;
-const ANY = { search: '', kind: null, rule: '', sender: '', recipient: '', beforeMs: null, limit: ROWS_MAX };
+const NO_FILTERS = {
+  search: '',
+  kind: null,
+  rule: '',
+  sender: '',
+  recipient: '',
+  beforeMs: null,
+  limit: ROWS_MAX,
+};
 
 type ScopedQueue = Pick<QueueService, 'held' | 'heldEverywhere' | 'outline' | 'act' | 'actOnMany'>;
 
@@ -57,13 +65,13 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
   };
   /** Resolves a possibly abbreviated ID among the organisation's messages and returns the full ID. */
   const resolveHoldId = async (input: string): Promise<string> => {
-    const { rows } = await heldEverywhere({ ...ANY, search: input });
+    const { rows } = await heldEverywhere({ ...NO_FILTERS, search: input });
     const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));
-    if (!item || another) throw notFound(NOT_HELD);
+    if (!item || another) throw notFound(NOT_QUARANTINED);
     return item.holdId;
   };
   const held = (act: string): HeldAct => {
-    if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound(NOT_HELD);
+    if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound(NOT_QUARANTINED);
     return act as HeldAct;
   };
   return {

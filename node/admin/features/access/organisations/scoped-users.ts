@@ -12,27 +12,27 @@ import { paginate } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { notFound, type Scope } from './scope.ts';
 
-const NO_PERSON = 'There is no user with this address.';
+const NO_SUCH_USER = 'There is no user with this address.';
 
 /** Delegates, restricted to one organisation. */
-export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
+export function scopedDelegates(delegates: DelegatesService, scope: Scope): DelegatesService {
   const requireInScope = (...addresses: string[]): void => {
-    if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
+    if (!addresses.every(scope.hasTyped)) throw notFound(NO_SUCH_USER);
   };
   return {
-    list: async () => (await deputies.list()).filter(({ address }) => scope.has(address)),
+    list: async () => (await delegates.list()).filter(({ address }) => scope.has(address)),
     async appoint(request, by) {
       requireInScope(request.address, request.deputy);
-      await deputies.appoint(request, by);
+      await delegates.appoint(request, by);
     },
     async dismiss(request, by) {
       requireInScope(request.address);
-      await deputies.dismiss(request, by);
+      await delegates.dismiss(request, by);
     },
   };
 }
 
-const NOT_OURS = 'This is not one of your mail domains.';
+const NO_SUCH_DOMAIN = 'This is not one of your mail domains.';
 const NO_PAIR = 'There is no password for this pair.';
 
 /** Requests all rows, so that they can be filtered before pagination. */
@@ -54,47 +54,47 @@ type ScopedUsers = Pick<
   | 'setPublished'
 >;
 
-export function scopedUsers(people: UsersService, scope: Scope): ScopedUsers {
-  const domain = (name: string): void => {
-    if (!scope.hasDomain(name)) throw notFound(NOT_OURS);
+export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
+  const requireDomainInScope = (name: string): void => {
+    if (!scope.hasDomain(name)) throw notFound(NO_SUCH_DOMAIN);
   };
-  const mayEnroll = (address: string): void => {
+  const requireEnrollable = (address: string): void => {
     if (!scope.hasTyped(address))
       throw new AdminRefusal('not-allowed', `${address}: this address is not in any of your mail domains.`);
   };
   return {
     async list(request) {
-      const { rows } = await people.list(unpaged(request));
+      const { rows } = await users.list(unpaged(request));
       return paginate(
         rows.filter(({ address }) => scope.has(address)),
         request,
       );
     },
     async enroll(request, by) {
-      mayEnroll(request.address);
-      await people.enroll(request, by);
+      requireEnrollable(request.address);
+      await users.enroll(request, by);
     },
     async enrollList(request, by) {
       for (const { address } of parseUserList(request.bytes))
-        if (parseMailbox(address).ok) mayEnroll(address);
-      return people.enrollList(request, by);
+        if (parseMailbox(address).ok) requireEnrollable(address);
+      return users.enrollList(request, by);
     },
     async withdraw(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound(NO_PERSON);
-      await people.withdraw(request, by);
+      if (!scope.hasTyped(request.address)) throw notFound(NO_SUCH_USER);
+      await users.withdraw(request, by);
     },
-    domains: async () => (await people.domains()).filter((row) => scope.has(`x@${row.domain}`)),
+    domains: async () => (await users.domains()).filter((row) => scope.has(`x@${row.domain}`)),
     async setDomainLanguage(request, by) {
-      domain(request.domain);
-      await people.setDomainLanguage(request, by);
+      requireDomainInScope(request.domain);
+      await users.setDomainLanguage(request, by);
     },
     async setRecipientCheck(request, by) {
-      domain(request.domain);
-      await people.setRecipientCheck(request, by);
+      requireDomainInScope(request.domain);
+      await users.setRecipientCheck(request, by);
     },
     async setPublished(request, by) {
-      domain(request.domain);
-      await people.setPublished(request, by);
+      requireDomainInScope(request.domain);
+      await users.setPublished(request, by);
     },
   };
 }
@@ -110,8 +110,8 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   const requireInScope = (pair: PairAddresses): void => {
     if (!isInScope(pair)) throw notFound(NO_PAIR);
   };
-  const domain = (name: string): void => {
-    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound(NOT_OURS);
+  const requireDomainInScope = (name: string): void => {
+    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound(NO_SUCH_DOMAIN);
   };
   return {
     async pairs(request) {
@@ -136,11 +136,11 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
     },
     templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),
     async setTemplate(request, by) {
-      domain(request.domain);
+      requireDomainInScope(request.domain);
       await pdf.setTemplate(request, by);
     },
     async removeTemplate(request, by) {
-      domain(request.domain);
+      requireDomainInScope(request.domain);
       await pdf.removeTemplate(request, by);
     },
   };
@@ -154,11 +154,11 @@ export function scopedDirectoryNames(
   const groups = new Set<string>();
   const attributes = new Map<string, Set<string>>();
   for (const { entries } of directory.lists()) {
-    for (const { name, also } of entries.values()) {
-      if (![name, ...also].some(scope.has)) continue;
-      const about = directory.about([name]);
-      for (const group of about.groups) groups.add(group);
-      for (const [attribute, values] of Object.entries(about.attributes)) {
+    for (const { name, also: aliases } of entries.values()) {
+      if (![name, ...aliases].some(scope.has)) continue;
+      const userFacts = directory.about([name]);
+      for (const group of userFacts.groups) groups.add(group);
+      for (const [attribute, values] of Object.entries(userFacts.attributes)) {
         const known = attributes.get(attribute) ?? new Set();
         for (const value of values) known.add(value);
         attributes.set(attribute, known);

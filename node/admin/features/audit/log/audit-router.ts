@@ -4,14 +4,14 @@ import { z } from 'zod';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
 import { ENTITY_KINDS } from './audit-types.ts';
 
-const instant = z.number().int().nonnegative().nullable().default(null);
+const optionalTimeMs = z.number().int().nonnegative().nullable().default(null);
 const kind = z.string().trim().max(80);
-const moment = z.string().trim().min(1).max(60);
+const pointInTime = z.string().trim().min(1).max(60);
 
 export const auditRouter = router({
   /** Loads a past view and lists the procedures that support it. Access to this procedure grants access to past views. */
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
-    .input(z.strictObject({ at: moment }))
+    .input(z.strictObject({ at: pointInTime }))
     .query(async ({ ctx, input }) => {
       const found = await ctx.services.past.moment(input.at);
       const answers = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
@@ -19,7 +19,7 @@ export const auditRouter = router({
     }),
 
   difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing' })
-    .input(z.strictObject({ from: moment, to: moment.default('now') }))
+    .input(z.strictObject({ from: pointInTime, to: pointInTime.default('now') }))
     .query(({ ctx, input }) => ctx.services.past.difference(input.from, input.to)),
 
   history: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
@@ -45,8 +45,8 @@ export const auditRouter = router({
         orKinds: z.array(kind).max(200).default([]),
         kind: kind.default(''),
         actor: z.string().trim().max(200).default(''),
-        fromMs: instant,
-        toMs: instant,
+        fromMs: optionalTimeMs,
+        toMs: optionalTimeMs,
       }),
     )
     .query(({ ctx, input }) => ctx.services.audit.events(input)),

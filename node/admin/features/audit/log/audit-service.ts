@@ -94,7 +94,7 @@ export function auditService(
     }): Promise<{ rows: readonly AuditRow[]; next: string | null }> {
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
-      const ofRequest = eventIdsOf(search);
+      const requestEventIds = eventIdsOf(search);
       const matches = (e: StoredEvent): boolean =>
         isVisible(e) &&
         (request.fromMs === null || e.atMs >= request.fromMs) &&
@@ -104,7 +104,7 @@ export function auditService(
         (search === '' ||
           request.orKinds?.includes(e.kind) ||
           `#${e.position}` === search ||
-          ofRequest.has(e.id) ||
+          requestEventIds.has(e.id) ||
           `${e.stream} ${nameOf(e.stream)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search));
       const head = await ledger.head();
       let before = request.before === null ? head.position + 1n : BigInt(request.before);

@@ -65,24 +65,25 @@ const privateKeyStreams = (keyId: string): string[] => [keyStream(keyId), export
 
 /** `id` is `smime/<SHA-256>`, `openpgp/<fingerprint>` or a private key ID. A certificate and its key share one history. */
 function keyStreams(models: ReadModels, id: string): string[] {
-  const bare = fingerprintIn(id);
-  const own = models.ownKeys.get(bare)?.facts;
-  if (own) {
-    const named = own.owner.kind === 'person' ? models.certificates.ofAddress(own.owner.address) : [];
-    const certified = named.filter(({ facts }) => facts.keyId === own.keyId);
+  const fingerprint = fingerprintIn(id);
+  const ownKey = models.ownKeys.get(fingerprint)?.facts;
+  if (ownKey) {
+    const userCertificates =
+      ownKey.owner.kind === 'person' ? models.certificates.ofAddress(ownKey.owner.address) : [];
+    const keyCertificates = userCertificates.filter(({ facts }) => facts.keyId === ownKey.keyId);
     return [
-      ...privateKeyStreams(own.keyId),
-      ...certified.map(({ facts }) => certificateStream(facts.sha256)),
+      ...privateKeyStreams(ownKey.keyId),
+      ...keyCertificates.map(({ facts }) => certificateStream(facts.sha256)),
     ];
   }
   const keyIds = [
-    findCertificate(models, bare)?.facts.keyId ?? [],
-    models.ownKeys.allOfFingerprint(bare).map(({ facts }) => facts.keyId),
+    findCertificate(models, fingerprint)?.facts.keyId ?? [],
+    models.ownKeys.allOfFingerprint(fingerprint).map(({ facts }) => facts.keyId),
   ].flat();
   return [
-    certificateStream(bare),
-    anchorStream(bare),
-    partnerKeyStream(bare),
+    certificateStream(fingerprint),
+    anchorStream(fingerprint),
+    partnerKeyStream(fingerprint),
     ...keyIds.flatMap(privateKeyStreams),
   ];
 }
@@ -95,13 +96,14 @@ function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry
     if (event.kind !== 'RuleBookPublished') continue;
     const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     const rules = 'book' in published ? published.book.rules : [];
-    const place = rules.findIndex((rule) => rule.name === name) + 1;
-    const text = place === 0 ? '' : stringify(rules[place - 1], { aliasDuplicateObjects: false });
-    if (text === last.text && place === last.place) continue;
+    const rulePosition = rules.findIndex((rule) => rule.name === name) + 1;
+    const text =
+      rulePosition === 0 ? '' : stringify(rules[rulePosition - 1], { aliasDuplicateObjects: false });
+    if (text === last.text && rulePosition === last.place) continue;
     const kind =
-      last.place === 0 ? 'added' : place === 0 ? 'removed' : text === last.text ? 'moved' : 'changed';
-    changes.push({ event, rule: { kind, place, before: last.text, after: text } });
-    last = { text, place };
+      last.place === 0 ? 'added' : rulePosition === 0 ? 'removed' : text === last.text ? 'moved' : 'changed';
+    changes.push({ event, rule: { kind, place: rulePosition, before: last.text, after: text } });
+    last = { text, place: rulePosition };
   }
   return changes;
 }

@@ -12,18 +12,18 @@ export interface Progress {
   readonly total: number;
 }
 
-export interface Folded<T> {
+export interface FoldResult<T> {
   readonly value: T;
   /** Releases its resources. Never rejects. */
   drop(): Promise<void>;
 }
 
 /** `onProgress` throws once nobody is waiting for the fold. */
-export type Folding<T> = (onProgress: (progress: Progress) => void) => Promise<Folded<T>>;
+export type FoldTask<T> = (onProgress: (progress: Progress) => void) => Promise<FoldResult<T>>;
 
 interface Entry<T> {
-  readonly ready: Promise<Folded<T>>;
-  folded: Folded<T> | null;
+  readonly ready: Promise<FoldResult<T>>;
+  folded: FoldResult<T> | null;
   progress: Progress;
   users: number;
   usedAt: number;
@@ -32,23 +32,23 @@ interface Entry<T> {
 
 export class FoldCache<T> {
   readonly #entries = new Map<string, Entry<T>>();
-  readonly #keptMax: number;
+  readonly #capacity: number;
   #queue: Promise<unknown> = Promise.resolve();
   #onRelease = (): void => {};
   #isStopped = false;
 
   /** `keptMax` is the number of folds in memory at once, including the running one. */
-  constructor(keptMax: number) {
-    this.#keptMax = keptMax;
+  constructor(capacity: number) {
+    this.#capacity = capacity;
   }
 
   /** Waits for the fold and keeps it cached until `use` has finished. */
-  use<R>(key: string, fold: Folding<T>, use: (value: T) => Promise<R>): Promise<R> {
+  use<R>(key: string, fold: FoldTask<T>, use: (value: T) => Promise<R>): Promise<R> {
     return this.#withEntry(key, fold, async ({ ready }) => use((await ready).value));
   }
 
   /** Returns the result, or the progress after `timeoutMs`. The fold continues as long as someone polls. */
-  peek(key: string, fold: Folding<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
+  peek(key: string, fold: FoldTask<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
     return this.#withEntry(key, fold, async (entry) => {
       const folded = await Promise.race([entry.ready, wait(timeoutMs, null, { ref: false })]);
       return folded ? { value: folded.value } : { progress: entry.progress };
@@ -62,7 +62,7 @@ export class FoldCache<T> {
     await Promise.all([...this.#entries.keys()].map((key) => this.#drop(key)));
   }
 
-  async #withEntry<R>(key: string, fold: Folding<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
+  async #withEntry<R>(key: string, fold: FoldTask<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
     const entry = this.#entries.get(key) ?? this.#begin(key, fold);
     clearTimeout(entry.timer);
     entry.users += 1;
@@ -76,7 +76,7 @@ export class FoldCache<T> {
     }
   }
 
-  #begin(key: string, fold: Folding<T>): Entry<T> {
+  #begin(key: string, fold: FoldTask<T>): Entry<T> {
     if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
       throw new AdminRefusal('unavailable', 'Too many past views are loading. Try again in a minute.');
     const onProgress = (progress: Progress): void => {
@@ -102,7 +102,7 @@ export class FoldCache<T> {
   async #evict(): Promise<void> {
     while (!this.#isStopped) {
       const loaded = [...this.#entries].filter(([, { folded }]) => folded);
-      if (loaded.length < this.#keptMax) return;
+      if (loaded.length < this.#capacity) return;
       const [oldest] = loaded
         .filter(([, { users }]) => users === 0)
         .sort((a, b) => a[1].usedAt - b[1].usedAt);

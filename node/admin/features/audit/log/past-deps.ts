@@ -3,7 +3,7 @@
  * other dependencies throw, so a past view cannot write, fetch or call another process, whatever its service attempts.
  */
 import { join } from 'node:path';
-import { AdminRefusal, onlyNow } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, notAvailableInPast } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -11,29 +11,29 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Never created, so services that look for current files or sockets find none. */
-const NO_FOLDER = 'past';
+const NONEXISTENT_FOLDER = 'past';
 
 export function pastDeps<Sources extends ServiceDeps>(
-  present: Sources,
+  currentDeps: Sources,
   models: ReadModels,
   atMs: number,
 ): Sources {
   const allowed: Partial<ServiceDeps> = {
-    settings: present.settings,
-    log: present.log,
-    layout: layoutOf(join(present.layout.root, NO_FOLDER)),
-    ledger: stubExcept(logUntil(present.ledger, models.position)),
+    settings: currentDeps.settings,
+    log: currentDeps.log,
+    layout: layoutOf(join(currentDeps.layout.root, NONEXISTENT_FOLDER)),
+    ledger: stubExcept(logUntil(currentDeps.ledger, models.position)),
     models,
-    past: { atMs, today: present.models },
+    past: { atMs, today: currentDeps.models },
   };
-  const stubs = Object.fromEntries(Object.keys(present).map((name) => [name, stubExcept({})]));
+  const stubs = Object.fromEntries(Object.keys(currentDeps).map((name) => [name, stubExcept({})]));
   return { ...stubs, ...allowed, nowMs: () => atMs, validate: OFFLINE_VALIDATOR } as unknown as Sources;
 }
 
 /** A stand-in for any client: every call except those in `allowed` throws. */
 function stubExcept<T>(allowed: object): T {
   const refuse = (): never => {
-    throw onlyNow();
+    throw notAvailableInPast();
   };
   return new Proxy(refuse, {
     get: (_, name) => (name === 'then' ? undefined : (Reflect.get(allowed, name) ?? stubExcept({}))),

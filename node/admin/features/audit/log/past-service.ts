@@ -13,7 +13,7 @@ import { textFile } from '#node/storage/ledger/text-file.ts';
 import type { StateSection } from '#projections/gateway-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { StateRow } from '#projections/state-row.ts';
-import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
+import { FoldCache, type FoldResult, type FoldTask } from './fold-cache.ts';
 import type { Difference, PastMoment, PastService, PastView } from './past-types.ts';
 
 const ROWS_MAX = 1000; // Per section. More means a bulk import; the command line shows all rows.
@@ -59,38 +59,38 @@ function textOf(row: StateRow | undefined): string {
   return stringify(Object.fromEntries(fields), { aliasDuplicateObjects: false });
 }
 
-const MOMENTS_MAX = 3; // Each uses as much memory as the current read models.
-const DIFFERENCES_MAX = 3; // Only the result is cached, a few megabytes at most.
+const CACHED_VIEWS_MAX = 3; // Each uses as much memory as the current read models.
+const CACHED_DIFFERENCES_MAX = 3; // Only the result is cached, a few megabytes at most.
 const WAIT_MS = 1000; // After this, the UI shows the fold's progress.
 
-interface BuiltPorts extends PastView {
+interface PastServices extends PastView {
   within(organisation: string): PastView;
   stop(): Promise<void>;
 }
 
-type Visited = PastMoment & { readonly built: BuiltPorts };
+type LoadedView = PastMoment & { readonly built: PastServices };
 
 type PastDeps = Pick<ServiceDeps, 'ledger' | 'layout' | 'nowMs'>;
 
 export function pastService(
   deps: PastDeps,
-  build: (models: ReadModels, atMs: number) => BuiltPorts,
+  build: (models: ReadModels, atMs: number) => PastServices,
 ): PastService & { stop(): Promise<void> } {
-  const moments = new FoldCache<Visited>(MOMENTS_MAX);
-  const differences = new FoldCache<Difference>(DIFFERENCES_MAX);
+  const moments = new FoldCache<LoadedView>(CACHED_VIEWS_MAX);
+  const differences = new FoldCache<Difference>(CACHED_DIFFERENCES_MAX);
   /** Only a point in the past is immutable and can be cached. */
   const isPast = (moment: Moment): moment is NonNullable<Moment> =>
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
-  function visiting(at: string): [key: string, Folding<Visited>] {
+  function loadTask(at: string): [key: string, FoldTask<LoadedView>] {
     const moment = readMoment(at);
     if (!isPast(moment)) throw new MomentError('it is not in the past');
-    const visit = folding(deps, async (fold, dropTexts) => {
+    const visit = foldTask(deps, async (fold, discardCertificateFile) => {
       await fold.advanceTo(moment);
       if (fold.atMs === null) throw new MomentError('the event log begins later');
       const atMs = moment.atMs ?? fold.atMs;
       const built = build(fold.models, atMs);
-      const drop = (): Promise<void> => built.stop().finally(dropTexts);
+      const drop = (): Promise<void> => built.stop().finally(discardCertificateFile);
       return { value: { position: String(fold.models.position), atMs, built }, drop };
     });
     return [momentText(moment), visit];
@@ -104,22 +104,22 @@ export function pastService(
   return {
     moment: (at) =>
       withRefusals(async () => {
-        const found = await moments.peek(...visiting(at), WAIT_MS);
+        const found = await moments.peek(...loadTask(at), WAIT_MS);
         if ('progress' in found) return { state: 'reading', ...found.progress };
         return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
       }),
     visit: (at, organisation, use) =>
       withRefusals(() =>
-        moments.use(...visiting(at), ({ built }) =>
+        moments.use(...loadTask(at), ({ built }) =>
           use(organisation === null ? built : built.within(organisation)),
         ),
       ),
     difference: (first, second) =>
       withRefusals(async () => {
         const [from, to] = [await pinMoment(first), await pinMoment(second)];
-        const compare = folding(deps, async (fold, dropTexts) => {
+        const compare = foldTask(deps, async (fold, discardCertificateFile) => {
           const value = differenceView(await changesBetween(fold, from, to));
-          dropTexts();
+          discardCertificateFile();
           return { value, drop: async () => {} };
         });
         const until = momentText(to);
@@ -135,15 +135,15 @@ export function pastService(
 }
 
 /** Runs `use` with a new fold, whose certificates are kept in an unlinked file until `dropTexts` is called. */
-function folding<T>(
+function foldTask<T>(
   { ledger, layout }: PastDeps,
-  use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,
-): Folding<T> {
+  use: (fold: LogFold, discardCertificateFile: () => void) => Promise<FoldResult<T>>,
+): FoldTask<T> {
   return (onProgress) => {
     const texts = textFile(layout.modelTexts, { keeps: false });
-    const dropTexts = (): void => texts.restore(null);
-    return use(new LogFold(ledger, texts, onProgress), dropTexts).catch((error: Error) => {
-      dropTexts();
+    const discardCertificateFile = (): void => texts.restore(null);
+    return use(new LogFold(ledger, texts, onProgress), discardCertificateFile).catch((error: Error) => {
+      discardCertificateFile();
       throw error;
     });
   };

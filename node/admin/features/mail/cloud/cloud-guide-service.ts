@@ -1,19 +1,19 @@
 /** The setup guide for a cloud mail server, built from the event log and the traces of all gateways. */
 
-import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
-import { type ExchangeSetup, supportRequest, testKeyword } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
-import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { CloudService } from './cloud-service.ts';
-import { requireCloudServer } from './cloud-tests.ts';
 import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
+import { googleSteps, type GoogleStep } from '#domain/mail/cloud-setup/google-steps.ts';
+import { requireCloudServer } from './cloud-tests.ts';
+import { supportRequest, testKeyword, type ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
+import { type CloudKind, type KnownCloudServer, type WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import { type CloudService } from './cloud-service.ts';
+import { type ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { type MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 export interface CloudGuide {
   readonly kind: CloudKind;
@@ -36,11 +36,11 @@ export interface CloudScript {
   readonly text: string;
 }
 
-const TEST_MAILS_SEEN = 10; // The user has just sent the message, so the newest few are enough.
+const TEST_MESSAGES_MAX = 10; // The user has just sent the message, so the newest few are enough.
 
 type SecretWords = Readonly<Record<WordUse, string>>;
 
-const NO_WORDS: SecretWords = { proof: '', outgoing: '', incoming: '' };
+const EMPTY_SECRETS: SecretWords = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
   readonly traces: ClusterTraces;
@@ -51,7 +51,7 @@ export type CloudGuideService = ReturnType<typeof cloudGuideService>;
 
 export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps) {
   const hostOf = (server: KnownCloudServer): string => server.settings.setup.gatewayHost ?? settings.hostname;
-  const nameIn = (server: KnownCloudServer): string | null =>
+  const certificateNameOf = (server: KnownCloudServer): string | null =>
     server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
 
   function exchangeSetup(name: string, words: SecretWords): ExchangeSetup {
@@ -59,7 +59,7 @@ export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps
     const { kind, tenantId, domains, setup } = server.settings;
     if (kind !== 'exchange-online' || tenantId === null)
       throw new AdminRefusal('not-allowed', 'This is not Exchange Online.');
-    const certificateName = nameIn(server);
+    const certificateName = certificateNameOf(server);
     if (certificateName === null)
       throw new AdminRefusal(
         'not-allowed',
@@ -81,14 +81,14 @@ export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps
   return {
     async get({ name }: { name: string }): Promise<CloudGuide> {
       const server = requireCloudServer(models, name);
-      const certificateName = nameIn(server);
+      const certificateName = certificateNameOf(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
       return {
         kind: server.settings.kind,
         gatewayHost: hostOf(server),
         certificateName,
         testWord: testKeyword({ name }),
-        supportRequest: isReady ? supportRequest(exchangeSetup(name, NO_WORDS)) : null,
+        supportRequest: isReady ? supportRequest(exchangeSetup(name, EMPTY_SECRETS)) : null,
       };
     },
     /** The hosts at which a cloud service normally accepts mail for this domain. */
@@ -131,7 +131,7 @@ export function cloudGuideService({ models, settings, traces, cloud }: GuideDeps
       requireCloudServer(models, name);
       const address = addressOf(request.address);
       const filter = test === 'out' ? { from: address } : { to: address };
-      const query = { search: '', state: null, before: null, limit: TEST_MAILS_SEEN, sinceMs };
+      const query = { search: '', state: null, before: null, limit: TEST_MESSAGES_MAX, sinceMs };
       const { rows } = await traces.search({ ...query, ...filter });
       const results = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
       const messages = results.flatMap(({ mail }) => mail ?? []);

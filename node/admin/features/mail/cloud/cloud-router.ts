@@ -1,23 +1,14 @@
 /** Procedures for cloud mail servers. */
-import { z } from 'zod';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
+import { actorOf, change, forwardTo, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
-import {
-  actorOf,
-  change,
-  forwardTo,
-  line,
-  optionalReason,
-  read,
-  reason,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { z } from 'zod';
 
 const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
 
 const name = line(40);
-const word = z.strictObject({ name, use: z.enum(TOKEN_USES), reason });
+const secretWordInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason });
 
 export const cloudRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
@@ -37,10 +28,10 @@ export const cloudRouter = router({
     .mutation(forwardTo((services) => services.cloud.remove)),
 
   changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(word)
+    .input(secretWordInput)
     .mutation(forwardTo((services) => services.cloud.changeWord)),
   dropOldWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(word)
+    .input(secretWordInput)
     .mutation(forwardTo((services) => services.cloud.dropOldWord)),
 
   setCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })

@@ -1,27 +1,13 @@
 /** Reads cloud mail servers from the read model and changes them through their decider. Secrets are encrypted by `keys`. */
-import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
-import {
-  type CloudServerCommand,
-  type CloudTest,
-  type CloudToken,
-  cloudServerDecider,
-  cloudServerStream,
-  returnBlocker,
-  TOKEN_USES,
-  type WordUse,
-} from '#domain/mail/cloud/cloud-server.ts';
-import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { openPassword, sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type Undated,
-} from '#node/admin/server/api/service-deps.ts';
-import type { NamedCloudServer } from '#projections/cloud-servers.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
+import { TOKEN_USES, cloudServerDecider, cloudServerStream, returnBlocker, type CloudServerCommand, type CloudTest, type CloudToken, type WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import { X509Certificate, createHash, createPrivateKey, randomInt } from 'node:crypto';
 import { cloudTests, requireCloudServer } from './cloud-tests.ts';
+import { openPassword, sealPassword } from '#node/admin/server/api/server-passwords.ts';
+import { perform, throwRefusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
+import { type CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
+import { type NamedCloudServer } from '#projections/cloud-servers.ts';
+import { type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -39,14 +25,14 @@ function readIdentity(pem: string): TlsIdentityFile {
   try {
     const key = createPrivateKey(pem.replace(CERTIFICATE, ''));
     const certificates = found.map((item) => new X509Certificate(item));
-    const own = certificates.find((item) => item.checkPrivateKey(key));
-    if (!own) throw new Error('the certificate and the key do not match');
-    const chain = [own, ...certificates.filter((item) => item !== own)];
+    const leaf = certificates.find((item) => item.checkPrivateKey(key));
+    if (!leaf) throw new Error('the certificate and the key do not match');
+    const chain = [leaf, ...certificates.filter((item) => item !== leaf)];
     return {
       certificate: chain.map(String).join(''),
       key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
-      names: namesOf(own),
-      notAfterMs: own.validToDate.getTime(),
+      names: namesOf(leaf),
+      notAfterMs: leaf.validToDate.getTime(),
     };
   } catch {
     throw new AdminRefusal(
@@ -77,19 +63,22 @@ export interface CloudServerRow {
 }
 
 /** Lower-case letters and digits only, because Exchange Online matches whole words and ignores case. */
-const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
-const WORD_CHARS = 32; // 165 bits.
+const SECRET_ALPHABET = 'abcdefghijklmnopqrstuvwxyz0123456789';
+const SECRET_CHARS = 32; // 165 bits.
 
 export type CloudService = ReturnType<typeof cloudService>;
 
 export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, keys } = deps;
 
-  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
+  const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
-  async function newWord(): Promise<CloudToken> {
-    const word = Array.from({ length: WORD_CHARS }, () => LETTERS[randomInt(LETTERS.length)]).join('');
-    return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealed(word) };
+  async function newSecretWord(): Promise<CloudToken> {
+    const word = Array.from(
+      { length: SECRET_CHARS },
+      () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)],
+    ).join('');
+    return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealSecret(word) };
   }
 
   /** A stored password is never sent to a server other than the one it was entered for. */
@@ -97,13 +86,13 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
     const { user, relayHost } = settings;
     if (user === null) return settings;
     if (user.password !== '')
-      return { ...settings, user: { ...user, password: await sealed(user.password) } };
+      return { ...settings, user: { ...user, password: await sealSecret(user.password) } };
     if (before?.user?.name === user.name && before.relayHost === relayHost)
       return { ...settings, user: before.user };
     throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
   }
 
-  const send = async (name: string, command: Undated<CloudServerCommand>, by: Actor): Promise<void> => {
+  const runCommand = async (name: string, command: Undated<CloudServerCommand>, by: Actor): Promise<void> => {
     await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
   };
 
@@ -112,29 +101,29 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
     list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const entries = TOKEN_USES.map(async (use) => [use, await newWord()] as const);
+      const entries = TOKEN_USES.map(async (use) => [use, await newSecretWord()] as const);
       const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudToken>;
       const sealedSettings = await withPassword(settings, null);
-      await send(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
+      await runCommand(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
     },
     async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const sealedSettings = await withPassword(settings, requireCloudServer(models, name).settings);
-      await send(name, { type: 'ChangeCloudServer', settings: sealedSettings }, by);
+      await runCommand(name, { type: 'ChangeCloudServer', settings: sealedSettings }, by);
     },
-    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveCloudServer' }, by),
+    remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveCloudServer' }, by),
     /** The previous word stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
     changeWord: async ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
-      send(name, { type: 'ChangeCloudWord', use, word: await newWord() }, by),
+      runCommand(name, { type: 'ChangeCloudWord', use, word: await newSecretWord() }, by),
     dropOldWord: ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
-      send(name, { type: 'DropOldCloudWord', use }, by),
+      runCommand(name, { type: 'DropOldCloudWord', use }, by),
     /** `pem`: certificate, chain and private key. */
     async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
       const identity = readIdentity(pem);
-      const certificate = { ...identity, key: await sealed(identity.key) };
-      await send(name, { type: 'SetCloudCertificate', certificate }, by);
+      const certificate = { ...identity, key: await sealSecret(identity.key) };
+      await runCommand(name, { type: 'SetCloudCertificate', certificate }, by);
     },
     switchReturn: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      send(name, { type: 'SwitchCloudReturn', on }, by),
+      runCommand(name, { type: 'SwitchCloudReturn', on }, by),
     /** The current secret words, in plaintext. */
     async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
       const { words } = requireCloudServer(models, name);

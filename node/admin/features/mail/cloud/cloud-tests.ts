@@ -21,7 +21,7 @@ import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 const RESPONSE_TIMEOUT_MS = 60_000; // About as long as a user will wait.
 const POLL_MS = 250;
 const SEND_POLL_MS = 1000; // Four polls of node/mail/send/cloud-routes.ts. Too short a wait can only fail the test.
-const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
+const REPLY_EVENTS = ['delivered', 'deferred', 'bounced', 'held'];
 
 export interface BounceTestRequest {
   readonly name: string;
@@ -62,17 +62,17 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   }
 
   /** Waits until `send` has picked up recent changes to the route. */
-  async function waitForRoute(way: string): Promise<void> {
+  async function waitForRoute(routeHash: string): Promise<void> {
     const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    const isPresent = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
+    const isPresent = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
     while (!isPresent() && performance.now() < untilMs) await wait(POLL_MS);
     await wait(SEND_POLL_MS);
   }
 
   async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
     const { settings: serverSettings, certificate } = requireCloudServer(models, server);
-    const way = routeDigest(serverSettings, certificate?.certificate);
-    await waitForRoute(way);
+    const routeHash = routeDigest(serverSettings, certificate?.certificate);
+    await waitForRoute(routeHash);
     const nowMs = Date.now();
     const id = randomBytes(8).toString('hex');
     const spoolId = `${settings.node}.0.cloud-test-${id}`;
@@ -92,7 +92,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       zone: 'inside',
       kind: 'notice',
       traceId: spoolId,
-      cloud: { out: null, marks: {}, test: { server, way } },
+      cloud: { out: null, marks: {}, test: { server, way: routeHash } },
     };
     const mail = buildNotice({
       from: `MAILER-DAEMON@${requireCloudServer(models, server).settings.domains[0]}`,
@@ -118,7 +118,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       const mails = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
       const last = mails
         .flatMap((mail) => mail.parts.sent)
-        .filter(({ event }) => ANSWERED.includes(event))
+        .filter(({ event }) => REPLY_EVENTS.includes(event))
         .at(-1);
       if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
       await wait(POLL_MS);

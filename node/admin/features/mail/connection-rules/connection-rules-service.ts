@@ -119,7 +119,7 @@ export interface RefusedRow {
 }
 
 /** A record in the `receive` journal: an accepted message or a rejection. */
-const record = z.object({
+const journalRecordSchema = z.object({
   atMs: z.number(),
   listener: z.string(),
   peer: z.string(),
@@ -131,16 +131,16 @@ const record = z.object({
 });
 
 const TAIL_BYTES = 1024 * 1024;
-const REFUSED_MAX = 200;
+const REJECTIONS_MAX = 200;
 
 /** Returns null for a line that a crash has truncated. */
-const parseRecord = (line: string): z.infer<typeof record> | null =>
-  record.safeParse(parseJsonOrNull(line)).data ?? null;
+const parseRecord = (line: string): z.infer<typeof journalRecordSchema> | null =>
+  journalRecordSchema.safeParse(parseJsonOrNull(line)).data ?? null;
 
 /** Reads the last megabyte of the journal. Newest first. */
 export function recentRejections(folder: string): RefusedRow[] {
   const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
-  const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REFUSED_MAX);
+  const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REJECTIONS_MAX);
   return refused.reverse().flatMap((line) => {
     const found = parseRecord(line);
     if (!found) return [];
@@ -169,7 +169,9 @@ function tailOf(path: string): string {
 async function affectedMessages(
   folder: string,
   ruleFor: FindRule,
-  local: (listener: string) => { readonly localAddress: string; readonly localPort: number } | null,
+  listenerEndpoint: (
+    listener: string,
+  ) => { readonly localAddress: string; readonly localPort: number } | null,
   sinceMs: number,
 ): Promise<MissedMails[]> {
   const missed = new Map<string, MissedMails>();
@@ -177,8 +179,8 @@ async function affectedMessages(
     await nextTurn(); // The journal can reach 256 MB, so yield to the event loop.
     for (const line of lines) {
       const mail = line.includes('"event":"received"') ? parseRecord(line) : null;
-      const at = mail && mail.atMs >= sinceMs ? local(mail.listener) : null;
-      const found = mail && at && ruleFor({ peer: mail.peer, listener: mail.listener, ...at });
+      const endpoint = mail && mail.atMs >= sinceMs ? listenerEndpoint(mail.listener) : null;
+      const found = mail && endpoint && ruleFor({ peer: mail.peer, listener: mail.listener, ...endpoint });
       if (!found) continue;
       const refused: Rejection | null =
         found.connection ??
@@ -203,11 +205,11 @@ const PROBLEMS_MAX = 50;
 
 const LIMIT_NAMES = Object.keys(receiveLimitsSchema.shape) as readonly LimitName[];
 
-type ReadSource =
+type ParsedRules =
   | { readonly rules: readonly ConnectionRule[] }
   | { readonly problems: readonly ConnectionRuleProblem[] };
 
-function readSource(source: string): ReadSource {
+function parseRulesYaml(source: string): ParsedRules {
   const yaml = readYaml(source);
   if ('problems' in yaml) return { problems: yaml.problems.map((problem) => ({ ...problem, path: '' })) };
   const read = readConnectionRules(yaml.value);
@@ -239,7 +241,7 @@ export type ConnectionRulesService = ReturnType<typeof connectionRulesService>;
 export function connectionRulesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
-  const local = (name: string) => {
+  const listenerEndpoint = (name: string) => {
     const listener = listeners.find((item) => item.name === name);
     return listener ? { localAddress: listener.address, localPort: listener.port } : null;
   };
@@ -256,11 +258,11 @@ export function connectionRulesService(deps: ServiceDeps) {
     },
     async setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult> {
       const { source, version = models.connectionPolicy.version, dryRun = false, anyway = false } = change;
-      const read = readSource(source);
+      const read = parseRulesYaml(source);
       if ('problems' in read) return { done: false, problems: read.problems, missed: [] };
       const { rules } = read;
       const unknown = rules.flatMap((rule) =>
-        (rule.listeners ?? []).flatMap((name) => (local(name) ? [] : [`${rule.name}: ${name}`])),
+        (rule.listeners ?? []).flatMap((name) => (listenerEndpoint(name) ? [] : [`${rule.name}: ${name}`])),
       );
       const problems = unknown.map((message) => ({
         line: null,
@@ -271,7 +273,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       const ruleFor = compileRules(rules, peersIn);
       const missed = anyway
         ? []
-        : await affectedMessages(layout.trace, ruleFor, local, by.atMs - LOOKBACK_MS);
+        : await affectedMessages(layout.trace, ruleFor, listenerEndpoint, by.atMs - LOOKBACK_MS);
       if (dryRun || missed.length > 0) return { done: false, problems, missed };
       const command = { type: 'SetConnectionRules', rules, version } as const;
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
@@ -287,7 +289,7 @@ export function connectionRulesService(deps: ServiceDeps) {
     },
     async explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
       const { peer, listener, source, sender, recipient, isSecure, localAddress, localPort } = query;
-      const read = source === undefined ? { rules: models.connectionPolicy.rules } : readSource(source);
+      const read = source === undefined ? { rules: models.connectionPolicy.rules } : parseRulesYaml(source);
       if ('problems' in read) {
         const [first] = read.problems;
         throw new AdminRefusal('malformed', `Line ${first?.line ?? '?'}: ${first?.message ?? ''}`);
@@ -297,17 +299,17 @@ export function connectionRulesService(deps: ServiceDeps) {
       if (selected.length === 0) throw new AdminRefusal('unknown', 'There is no listener with this name.');
       const { dns = {} } = models.connectionPolicy.limits;
       return selected.map(({ name, zone, address, port, peers }) => {
-        const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };
+        const endpoint = { localAddress: localAddress ?? address, localPort: localPort ?? port };
         const isAccepted = peers.length === 0 || peersIn(peers)(peer);
-        const found = isAccepted ? ruleFor({ peer, listener: name, ...at }) : null;
+        const found = isAccepted ? ruleFor({ peer, listener: name, ...endpoint }) : null;
         const written = sender === '' ? null : sender && canonical(sender);
         const mail = { sender: written, recipient: recipient && canonical(recipient), isSecure };
-        const forAll =
+        const defaultDnsChecks =
           zone === 'outside'
             ? { ...dns, recipientDomain: 'off' as const }
             : { recipientDomain: dns.recipientDomain };
         const rejection = isAccepted ? null : POLICY_REJECTIONS.connection;
-        const explanation = explainConnection(found, mail, forAll, rejection);
+        const explanation = explainConnection(found, mail, defaultDnsChecks, rejection);
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },

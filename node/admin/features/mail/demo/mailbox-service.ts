@@ -55,7 +55,7 @@ interface MailboxReading {
   readonly algorithms: readonly string[];
 }
 
-const PARTNERS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
+const DEMO_RECIPIENTS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
 const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 
 export type MailboxService = ReturnType<typeof mailboxService>;
@@ -78,7 +78,11 @@ export function mailboxService(deps: ServiceDeps) {
       const mail = await find(id);
       if (!mail) return null;
       const { raw } = await call<{ raw: Uint8Array }>('get', { id });
-      return mailOf(mail, raw, await call<PartnerReading>('open', { id, known: knownOf(deps, mail) }));
+      return mailOf(
+        mail,
+        raw,
+        await call<PartnerReading>('open', { id, known: keysKnownToRecipient(deps, mail) }),
+      );
     },
     /** Sends a message from the demo user to the demo recipient through the gateway. */
     sendSample: ({ technology }: { technology: 'smime' | 'openpgp' }) => sendSample(deps, technology),
@@ -88,7 +92,7 @@ export function mailboxService(deps: ServiceDeps) {
       if (!mail) throw new AdminRefusal('unknown', 'This message no longer exists.');
       const { raw, from, to } = await call<{ raw: Uint8Array; from: string; to: string }>('answer', {
         id,
-        known: knownOf(deps, mail),
+        known: keysKnownToRecipient(deps, mail),
       });
       await submit(portOf(deps, 'outside'), from, to, Buffer.from(raw));
     },
@@ -99,10 +103,10 @@ export function mailboxService(deps: ServiceDeps) {
 }
 
 /** What the demo recipient knows about us: our CA certificate and the sender's OpenPGP key. */
-function knownOf({ models }: ServiceDeps, { sender }: StoredMessage): KnownToPartner {
+function keysKnownToRecipient({ models }: ServiceDeps, { sender }: StoredMessage): KnownToPartner {
   const keys = sender === null ? [] : models.ownKeys.ofAddress(sender);
   return {
-    authorities: [...models.authorities.authorities()].map((own) => fromBase64Url(own.facts.der)),
+    authorities: [...models.authorities.authorities()].map((authority) => fromBase64Url(authority.facts.der)),
     openPgpKeys: keys
       .filter((key) => key.facts.technology === 'openpgp' && key.status === 'active')
       .map((key) => fromBase64Url(key.facts.publicKey)),
@@ -130,7 +134,7 @@ function mailOf(mail: StoredMessage, raw: Uint8Array, reading: PartnerReading): 
     source: Buffer.from(raw).toString('latin1').slice(0, SOURCE_CHARS_MAX),
     truncated: raw.length > SOURCE_CHARS_MAX,
     statusHeader: report ?? '',
-    answerable: isProtected && mail.recipients.some((address) => PARTNERS.includes(address)),
+    answerable: isProtected && mail.recipients.some((address) => DEMO_RECIPIENTS.includes(address)),
     reading,
   };
 }

@@ -59,7 +59,7 @@ export type DevicesService = ReturnType<typeof devicesService>;
 
 export function devicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
-  const send = async (name: string, command: Undated<DeviceCommand>, by: Actor): Promise<void> => {
+  const runCommand = async (name: string, command: Undated<DeviceCommand>, by: Actor): Promise<void> => {
     await perform(deps, deviceDecider, deviceStream(name), command, by);
   };
   const requireDevice = (name: string) => {
@@ -88,9 +88,9 @@ export function devicesService(deps: ServiceDeps) {
       };
     },
     add: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'AddDevice', name, settings: withRanges(requested) }, by),
+      runCommand(name, { type: 'AddDevice', name, settings: validatePeerRanges(requested) }, by),
     change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      send(name, { type: 'ChangeDevice', settings: withRanges(requested) }, by),
+      runCommand(name, { type: 'ChangeDevice', settings: validatePeerRanges(requested) }, by),
     /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
     async newPassword(
       { name, oldForHours }: { name: string; oldForHours: number },
@@ -100,10 +100,11 @@ export function devicesService(deps: ServiceDeps) {
       const password = readablePassword();
       const verifier = await verifierText(password, current?.verifier ?? null);
       const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
-      await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
+      await runCommand(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
       return { password };
     },
-    dropPasswords: ({ name }: { name: string }, by: Actor) => send(name, { type: 'DropDevicePasswords' }, by),
+    dropPasswords: ({ name }: { name: string }, by: Actor) =>
+      runCommand(name, { type: 'DropDevicePasswords' }, by),
     /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
     async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
       const host = `${requireDevice(name)
@@ -114,13 +115,13 @@ export function devicesService(deps: ServiceDeps) {
       const { sha256, ...identity } = issued;
       const trust = { ...by, requestId: `${by.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;
-      await send(name, { type: 'TrustDeviceCertificate', certificate }, trust);
+      await runCommand(name, { type: 'TrustDeviceCertificate', certificate }, trust);
       return identity;
     },
     /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
     trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, by: Actor) => {
       const certificate = { by: 'fingerprint', sha256: fingerprintOf(input) } as const;
-      return send(name, { type: 'TrustDeviceCertificate', certificate }, by);
+      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
     /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
     trustName: (
@@ -129,20 +130,23 @@ export function devicesService(deps: ServiceDeps) {
     ) => {
       const pem = authority === null ? 'public' : certificateIn(authority).toString().trim();
       const certificate = { by: 'name', name: host, authority: pem } as const;
-      return send(name, { type: 'TrustDeviceCertificate', certificate }, by);
+      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
     distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, by: Actor) =>
-      send(name, { type: 'DistrustDeviceCertificate', certificate }, by),
+      runCommand(name, { type: 'DistrustDeviceCertificate', certificate }, by),
     switch: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      send(name, { type: 'SwitchDevice', on }, by),
-    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveDevice' }, by),
+      runCommand(name, { type: 'SwitchDevice', on }, by),
+    remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveDevice' }, by),
   };
 }
 
-function withRanges(settings: DeviceSettings): DeviceSettings {
-  const wrong = settings.peers.find((range) => !isRange(range));
-  if (wrong === undefined) return settings;
-  throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
+function validatePeerRanges(settings: DeviceSettings): DeviceSettings {
+  const invalidRange = settings.peers.find((range) => !isRange(range));
+  if (invalidRange === undefined) return settings;
+  throw new AdminRefusal(
+    'malformed',
+    `${invalidRange} is not an IP address or a range such as 192.0.2.0/24.`,
+  );
 }
 
 /** In a file with several certificates, the first is the device's. */

@@ -56,12 +56,12 @@ export interface FoundRecord {
   readonly found: PublishedKey | 'unknown';
 }
 
-const DNS_MS = 10_000;
+const DNS_TIMEOUT_MS = 10_000;
 /** Covers the retry period, plus a few days for servers that verify late. */
 const RECORD_RETENTION_MS = 14 * 86_400_000;
 
 /** 2048 bits, per RFC 8301 §3.2. Longer keys do not always fit in one DNS response. */
-const KINDS: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: KeyAlgorithm }[] = [
+const KEY_TYPES: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: KeyAlgorithm }[] = [
   { algorithm: 'rsa-sha256', suffix: '', key: { type: 'rsa', bits: 2048 } },
   { algorithm: 'ed25519-sha256', suffix: '-ed', key: { type: 'ed25519' } },
 ];
@@ -86,7 +86,7 @@ export function dkimService(deps: Deps) {
     return Promise.all(
       keys.map(async (key): Promise<FoundRecord> => {
         const name = dkimName(key.selector, domain);
-        const result = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_MS, fresh: true });
+        const result = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_TIMEOUT_MS, fresh: true });
         if (result.kind === 'none') return { name, found: 'missing' };
         if (result.kind !== 'ok') return { name, found: 'unknown' };
         const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
@@ -115,7 +115,7 @@ export function dkimService(deps: Deps) {
       const domain = domainOf(request.domain);
       if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const name = `sealgate${dkim.of(domain).length + 1}`;
-      await makeKeys(deps, domain, name, by).catch(throwRefusal);
+      await generateDkimKeys(deps, domain, name, by).catch(throwRefusal);
       await awaitReadModels(deps);
       return rowOf(domain, keysOf(domain, name));
     },
@@ -127,11 +127,11 @@ export function dkimService(deps: Deps) {
       const { name, unchecked = false } = request;
       const domain = domainOf(request.domain);
       const keys = keysOf(domain, name);
-      const bad = unchecked
+      const unpublished = unchecked
         ? []
         : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
-      if (keys.status !== 'revoked' && bad.length > 0) {
-        const why = bad.map((item) => `${item.name}: ${WHY_NOT[item.found]}`).join('; ');
+      if (keys.status !== 'revoked' && unpublished.length > 0) {
+        const why = unpublished.map((item) => `${item.name}: ${RECORD_STATUS_TEXTS[item.found]}`).join('; ');
         throw new AdminRefusal(
           'not-allowed',
           `The DNS records for these keys are not published yet. ${why}.`,
@@ -164,7 +164,7 @@ export function dkimService(deps: Deps) {
   };
 }
 
-const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
+const RECORD_STATUS_TEXTS: Readonly<Record<FoundRecord['found'], string>> = {
   ours: 'there',
   missing: 'no record found',
   revoked: 'the record marks the key as revoked',
@@ -174,10 +174,10 @@ const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
 };
 
 /** Records the private keys and their DKIM use atomically. */
-async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
+async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
   const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
   const generated = await Promise.all(
-    KINDS.map(async ({ algorithm, suffix, key }, index) => {
+    KEY_TYPES.map(async ({ algorithm, suffix, key }, index) => {
       const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', by);
       const facts: DkimKey = {
         algorithm,

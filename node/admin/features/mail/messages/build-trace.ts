@@ -3,7 +3,7 @@ import { type DeliveryAttempt, type MailboxMark, type MailTrace, stateOf } from 
 import type { MailParts, Sent } from './trace-records.ts';
 
 /** How the recipient domain authenticates its server. Not translated. */
-const PROOFS: Readonly<Record<string, string>> = { dane: ' (DANE)', 'mta-sts': ' (MTA-STS)' };
+const AUTHENTICATION_LABELS: Readonly<Record<string, string>> = { dane: ' (DANE)', 'mta-sts': ' (MTA-STS)' };
 
 const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']>> = {
   delivered: 'delivered',
@@ -23,19 +23,19 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
     const { atMs, nextHop, reply, tls, proof = '', by = '', reason = '' } = record;
     const outcome = outcomeOf(record);
     if (!outcome) return [];
-    const security = `${tls ?? ''}${PROOFS[proof] ?? ''}`;
+    const security = `${tls ?? ''}${AUTHENTICATION_LABELS[proof] ?? ''}`;
     return { atMs, host: nextHop, answer: reply, outcome, tls: security, by, reason };
   });
 }
 
 /** Records of messages that this one triggered but that are not copies of it. */
-function othersSent({ decided, sent }: MailParts): Sent[] {
+function notificationRecords({ decided, sent }: MailParts): Sent[] {
   const copies = new Set(decided?.recipients.flatMap((r) => r.copies.map((copy) => copy.queueId)));
   return decided ? sent.filter((record) => !copies.has(record.queueId)) : [];
 }
 
-function reportsOf(others: readonly Sent[]): MailTrace['reports'] {
-  const reports = Object.groupBy(others, (record) => record.queueId);
+function reportsOf(notifications: readonly Sent[]): MailTrace['reports'] {
+  const reports = Object.groupBy(notifications, (record) => record.queueId);
   return Object.entries(reports).map(([queueId, records = []]) => ({
     queueId,
     recipients: [...new Set(records.flatMap((record) => record.recipients))],
@@ -46,7 +46,7 @@ function reportsOf(others: readonly Sent[]): MailTrace['reports'] {
 type DecidedRecipient = NonNullable<MailParts['decided']>['recipients'][number];
 
 /** Returns a function that finds the records with any of the given names, in their original order. */
-function finder<T>(
+function indexByName<T>(
   records: readonly T[],
   namesOf: (record: T) => readonly string[],
 ): (...names: string[]) => T[] {
@@ -67,23 +67,25 @@ function finder<T>(
 /** Returns a function that gives a recipient's webmail events, or nothing if the message did not go to webmail. */
 function mailboxFinder(
   { mailbox = [] }: MailParts,
-  others: readonly Sent[],
+  notifications: readonly Sent[],
 ): (recipient: DecidedRecipient) => { mailbox?: MailboxMark[] } {
-  const marksOf = finder(mailbox, ({ recipient }) => [recipient]);
+  const mailboxEventsOf = indexByName(mailbox, ({ recipient }) => [recipient]);
   // The notification to the recipient is a separate message.
-  const notificationsTo = finder(others, ({ event, recipients }) =>
+  const notificationsTo = indexByName(notifications, ({ event, recipients }) =>
     event === 'delivered' ? recipients : [],
   );
   return ({ recipient, copies }) => {
-    const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
-    const known = marksOf(recipient, ...readers);
-    if (readers.length === 0 && known.length === 0) return {};
-    const [announcement] = notificationsTo(...readers);
-    const marks = [
-      ...(announcement ? [{ atMs: announcement.atMs, act: 'announced' as const }] : []),
+    const webmailRecipients = copies.flatMap((copy) =>
+      copy.protection === 'webmail' ? [copy.deliverTo] : [],
+    );
+    const known = mailboxEventsOf(recipient, ...webmailRecipients);
+    if (webmailRecipients.length === 0 && known.length === 0) return {};
+    const [notification] = notificationsTo(...webmailRecipients);
+    const mailboxEvents = [
+      ...(notification ? [{ atMs: notification.atMs, act: 'announced' as const }] : []),
       ...known.map(({ atMs, act }) => ({ atMs, act })),
     ];
-    return { mailbox: marks.sort((a, b) => a.atMs - b.atMs) };
+    return { mailbox: mailboxEvents.sort((a, b) => a.atMs - b.atMs) };
   };
 }
 
@@ -96,17 +98,17 @@ const TIME_HEX_CHARS = 12; // Milliseconds until the year 10889.
 
 export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStart(TIME_HEX_CHARS, '0');
 /** `<hex ms>!<id>`, which sorts by time identically on every gateway. Also serves as the search cursor. */
-export const momentOf = (parts: MailParts, spoolId: string): string =>
+export const timeKeyOf = (parts: MailParts, spoolId: string): string =>
   `${formatTimeKey(timeOf(parts))}!${spoolId}`;
-export const idOf = (moment: string): string => moment.slice(TIME_HEX_CHARS + 1);
+export const spoolIdOfTimeKey = (timeKey: string): string => timeKey.slice(TIME_HEX_CHARS + 1);
 
 export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided } = parts;
-  const others = othersSent(parts);
-  const mailboxOf = mailboxFinder(parts, others);
-  const actsOn = finder(parts.acts ?? [], ({ recipients }) => recipients);
+  const notifications = notificationRecords(parts);
+  const mailboxOf = mailboxFinder(parts, notifications);
+  const actionsOn = indexByName(parts.acts ?? [], ({ recipients }) => recipients);
   // A record without recipients applies to all recipients of the copy.
-  const sentOf = finder(parts.sent, ({ queueId, recipients }) =>
+  const sentOf = indexByName(parts.sent, ({ queueId, recipients }) =>
     recipients.length === 0 ? [queueId] : recipients.map((address) => `${queueId} ${address}`),
   );
   const decision = decided && {
@@ -119,7 +121,7 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
     recipients: decided.recipients.map((r) => ({
       ...r,
       ...mailboxOf(r),
-      acts: actsOn(r.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
+      acts: actionsOn(r.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
       copies: r.copies.map((copy) => ({
         ...copy,
         attempts: attemptsOf(sentOf(copy.queueId, `${copy.queueId} ${copy.deliverTo}`)),
@@ -144,7 +146,7 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
       ...(received.cloud !== undefined && { cloud: received.cloud }),
     },
     decision,
-    reports: reportsOf(others),
+    reports: reportsOf(notifications),
     looks: (parts.looks ?? []).map(({ atMs, by }) => ({ atMs, by })),
     state: !decision && parts.acts?.some(({ act }) => act === 'dropped') ? 'deleted' : stateOf(decision),
   };

@@ -8,7 +8,7 @@
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { buildTrace, idOf, momentOf } from './build-trace.ts';
+import { buildTrace, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
 import { explainOutcome, type PlainAnswer } from './explain-outcome.ts';
 import { type FlowQuery, type FlowRow, flowRows } from './flow-steps.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
@@ -17,7 +17,7 @@ import { mergeParts } from './trace-parts.ts';
 import { directionOf } from './trace-postings.ts';
 import type { TraceQuery, TraceResponseSource } from './trace-query.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
-import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
+import { isInTimeRange, matchesSearch, type TraceSearch } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
 
 /** A gateway that handled a message. */
@@ -121,36 +121,39 @@ async function searchAll(
   const { before, limit, state } = request;
   const found = selectSources(await queryGateways({ ask: 'find', ...request }));
   const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
-  const ends = found.sources.flatMap(({ answer }) => answer.next ?? []);
+  const pageEnds = found.sources.flatMap(({ answer }) => answer.next ?? []);
   const last = moments[limit - 1];
-  if (moments.length > limit && last !== undefined) ends.push(last);
-  const [end = null] = ends.sort(compare);
-  const isOnPage = (moment: string): boolean =>
-    (end === null || compare(moment, end) <= 0) && (before === null || compare(moment, before) > 0);
-  const named = Map.groupBy(moments.filter(isOnPage), idOf);
-  if (named.size === 0) return { rows: [], next: end, silent: found.silent };
-  const known = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...named.keys()] }));
-  const rows = [...named].flatMap(([id, here]) => {
-    const { parts, gateways, each } = combineSources(known, id);
-    const [moment = ''] = [...here, ...(each.length > 1 ? foundAt(request, id, each) : [])].sort();
+  if (moments.length > limit && last !== undefined) pageEnds.push(last);
+  const [end = null] = pageEnds.sort(compare);
+  const isOnPage = (timeKey: string): boolean =>
+    (end === null || compare(timeKey, end) <= 0) && (before === null || compare(timeKey, before) > 0);
+  const timeKeysById = Map.groupBy(moments.filter(isOnPage), spoolIdOfTimeKey);
+  if (timeKeysById.size === 0) return { rows: [], next: end, silent: found.silent };
+  const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...timeKeysById.keys()] }));
+  const rows = [...timeKeysById].flatMap(([id, timeKeysOnPage]) => {
+    const { parts, gateways, each } = combineSources(fetched, id);
+    const [timeKey = ''] = [
+      ...timeKeysOnPage,
+      ...(each.length > 1 ? matchingTimeKeys(request, id, each) : []),
+    ].sort();
     const visible = each.length === 0 ? null : view.of(parts);
     if (visible === null || !view.isFoundBy(request, id, visible)) return [];
     const row = rowOf(buildTrace(id, visible));
     const matches = state === null || row.state === state;
-    return isOnPage(moment) && matches ? [{ moment, row: { ...row, gateways } }] : [];
+    return isOnPage(timeKey) && matches ? [{ moment: timeKey, row: { ...row, gateways } }] : [];
   });
   rows.sort((a, b) => compare(a.moment, b.moment));
   // A gateway running an earlier version may understand only the second query.
-  const silent = mergeUnreachable([...known.silent, ...found.silent]);
+  const silent = mergeUnreachable([...fetched.silent, ...found.silent]);
   return { rows: rows.map(({ row }) => row), next: end, silent };
 }
 
 /** The moments at which the search finds a message, according to each gateway's records. */
-function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
+function matchingTimeKeys(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
   return each
-    .filter((parts) => foundByTerms(request, spoolId, termsOf(parts)))
-    .map((parts) => momentOf(parts, spoolId))
-    .filter((moment) => isInTime(request, moment));
+    .filter((parts) => matchesSearch(request, spoolId, termsOf(parts)))
+    .map((parts) => timeKeyOf(parts, spoolId))
+    .filter((timeKey) => isInTimeRange(request, timeKey));
 }
 
 /** Lists each gateway once. It counts as replicated only if it was in every response. */
@@ -165,13 +168,13 @@ export function clusterTraces(queryGateways: QueryGateways, view: TraceView = UN
     search: (request) => searchAll(queryGateways, view, request),
     flow: (query) => flowOf(queryGateways, query),
     async get(spoolId) {
-      const known = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
-      const { parts, gateways, each } = combineSources(known, spoolId);
+      const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
+      const { parts, gateways, each } = combineSources(fetched, spoolId);
       const visible = each.length > 0 ? view.of(parts) : null;
-      if (!visible) return { mail: null, silent: known.silent };
+      if (!visible) return { mail: null, silent: fetched.silent };
       const mail = buildTrace(spoolId, visible);
       const answers = mail.decision?.recipients.map(explainOutcome) ?? [];
-      return { mail: { ...mail, timeline: timelineOf(visible), answers, gateways }, silent: known.silent };
+      return { mail: { ...mail, timeline: timelineOf(visible), answers, gateways }, silent: fetched.silent };
     },
   };
 }
@@ -185,14 +188,14 @@ interface SelectedSources {
 /** Selects each gateway's own response or, if it was unreachable, the replicas that others hold. */
 function selectSources(answers: readonly GatewayResponse[]): SelectedSources {
   const sources: Source[] = [];
-  const copied = new Set<string>();
+  const replicated = new Set<string>();
   const names = new Map(answers.map(({ node, name }) => [node, name]));
-  const present = new Set(answers.filter((item) => item.sources !== null).map(({ node }) => node));
+  const responding = new Set(answers.filter((item) => item.sources !== null).map(({ node }) => node));
   for (const { node, name, sources: responseSources } of answers) {
     for (const answer of responseSources ?? []) {
       const of = answer.of ?? node;
-      if (answer.of !== null && present.has(of)) continue;
-      if (answer.of !== null) copied.add(of);
+      if (answer.of !== null && responding.has(of)) continue;
+      if (answer.of !== null) replicated.add(of);
       // A removed gateway no longer has a name.
       const origin = { name: answer.of === null ? name : (names.get(of) ?? of), isCopy: answer.of !== null };
       sources.push({ origin, answer });
@@ -200,7 +203,7 @@ function selectSources(answers: readonly GatewayResponse[]): SelectedSources {
   }
   const silent = answers
     .filter((item) => item.sources === null)
-    .map(({ node, name }) => ({ name, hasCopy: copied.has(node) }));
+    .map(({ node, name }) => ({ name, hasCopy: replicated.has(node) }));
   return { sources, silent, isAlone: answers.length === 1 };
 }
 

@@ -6,7 +6,7 @@
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
 import { causeOf, type RecipientTrace } from './trace-model.ts';
-import { leftAs } from './trace-terms.ts';
+import { protectionKindOf } from './trace-terms.ts';
 
 /** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
 export type PlainAnswer =
@@ -26,7 +26,7 @@ export type PlainAnswer =
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
 
-type Decided = Pick<RecipientTrace, 'rule' | 'reasons' | 'reasonCodes' | 'end' | 'why' | 'copies'>;
+type RecipientDecision = Pick<RecipientTrace, 'rule' | 'reasons' | 'reasonCodes' | 'end' | 'why' | 'copies'>;
 
 /** The codes of the fixed texts with which versions before reason codes recorded these steps. */
 const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
@@ -41,18 +41,18 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
   ),
 ];
 
-const stepsOf = ({ reasons, reasonCodes }: Decided): Message[] =>
+const stepsOf = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
   reasonCodes?.filter((one) => typeof one !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
-export function explainOutcome(decided: Decided): PlainAnswer {
+export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   const { rule: name, end, why, copies } = decided;
   const rule = name ?? '';
   // It is the lookup, not the rule, that makes the message wait.
   if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
   if (end === 'back-to-sender') return { kind: 'returned', why: causeOf({ rule: name, why }), rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
-  const protections = copies.map(({ protection }) => leftAs(protection));
+  const protections = copies.map(({ protection }) => protectionKindOf(protection));
   const steps = stepsOf(decided);
   const has = (prefix: string): boolean => steps.some(({ code }) => code.startsWith(prefix));
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.

@@ -8,7 +8,7 @@ import { directionOf } from '#domain/policy/facts.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
-import { type LeftAs, leftAs } from './trace-terms.ts';
+import { type ProtectionKind, protectionKindOf } from './trace-terms.ts';
 
 export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
 export type CountedJournal = (typeof COUNTED_JOURNALS)[number];
@@ -51,7 +51,11 @@ export function countedLine(journal: CountedJournal, line: string, isOurs: IsOur
     const record = JSON.parse(line);
     if (typeof record.atMs !== 'number') return null;
     const counted =
-      journal === 'receive' ? received(record) : journal === 'send' ? sent(record) : decided(record, isOurs);
+      journal === 'receive'
+        ? countReceived(record)
+        : journal === 'send'
+          ? countSent(record)
+          : countDecided(record, isOurs);
     return counted && { atMs: record.atMs, transitMs: null, logEntry: null, ...counted };
   } catch {
     return null;
@@ -60,21 +64,21 @@ export function countedLine(journal: CountedJournal, line: string, isOurs: IsOur
 
 type Counted = (Pick<CountedLine, 'keys'> & Partial<CountedLine>) | null;
 
-function received({ event, spoolId, zone, listener, sizeBytes }: Received): Counted {
+function countReceived({ event, spoolId, zone, listener, sizeBytes }: Received): Counted {
   if (event === 'refused') return { keys: ['refused'] };
   if (event !== 'received') return null;
   const facts = { spoolId, zone, listener, sizeBytes };
   return { keys: [`received ${zone}`], logEntry: { message: 'mail received', facts } };
 }
 
-function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
+function countDecided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
   if (report.event !== 'decided') return null;
   const { spoolId, zone, verdict, position } = report;
   const results = report.recipients.map(({ recipient, end, copies }) => {
     const direction = zone === undefined ? 'unknown' : directionOf(zone, isOurs(recipient));
     const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
-    const left = copy === undefined ? 'none' : leftAs(copy.protection);
-    return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, left) : left} ${OUTCOMES[end]}`;
+    const departureProtection = copy === undefined ? 'none' : protectionKindOf(copy.protection);
+    return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection} ${OUTCOMES[end]}`;
   });
   const facts = { spoolId, position, results: [...new Set(results)] };
   return { keys: results.map((result) => `decided ${result}`), logEntry: { message: 'mail decided', facts } };
@@ -83,16 +87,16 @@ function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs
 /** How the message was protected on arrival. Only a valid signature counts. */
 function arrivalProtection(
   { layers, writtenIn, signature }: Verdict,
-  left: LeftAs | 'none',
-): LeftAs | 'none' {
+  departureProtection: ProtectionKind | 'none',
+): ProtectionKind | 'none' {
   if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
   const encrypted = layers.find((layer) => layer.kind === 'encrypted');
   if (encrypted) return encrypted.technology;
   if (signature === 'valid' || signature === 'gateway') return 'signed';
-  return left === 'none' && layers.length === 0 ? 'none' : 'clear';
+  return departureProtection === 'none' && layers.length === 0 ? 'none' : 'clear';
 }
 
-function sent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): Counted {
+function countSent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): Counted {
   if (event !== 'delivered' && event !== 'deferred' && event !== 'bounced') return null;
   const beganMs = event === 'delivered' ? spooledAtMs(traceId) : null;
   // Keep only the codes, because the reply text may name the recipient.

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { FlowCounts } from './flow-counts.ts';
-import { LEFT_AS, type LeftAs } from './trace-terms.ts';
+import { PROTECTION_KINDS, type ProtectionKind } from './trace-terms.ts';
 
 const STEPS_MAX = 31;
 
@@ -42,17 +42,18 @@ export interface FlowRow {
   readonly deferred: number;
   readonly bounced: number;
   /** External recipients by protection on departure; `incoming` counts internal recipients by protection on arrival. */
-  readonly outgoing: Readonly<Record<LeftAs, number>>;
-  readonly incoming: Readonly<Record<LeftAs, number>>;
+  readonly outgoing: Readonly<Record<ProtectionKind, number>>;
+  readonly incoming: Readonly<Record<ProtectionKind, number>>;
   readonly queueAgeMs: number | null;
 }
 
 /** The last step is the current one. Steps start on the hour, and days at the full hour nearest the reader's midnight. */
 export function flowQuery(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuery {
   const { stepHours, steps } = STEPS[range];
-  const ahead = Math.round(aheadOfUtcMinutes / 60);
-  const last = Math.floor((nowMs / HOUR_MS + ahead) / stepHours) * stepHours - ahead;
-  return { ask: 'flow', firstHour: last - (steps - 1) * stepHours, stepHours, steps };
+  const utcOffsetHours = Math.round(aheadOfUtcMinutes / 60);
+  const lastStepHour =
+    Math.floor((nowMs / HOUR_MS + utcOffsetHours) / stepHours) * stepHours - utcOffsetHours;
+  return { ask: 'flow', firstHour: lastStepHour - (steps - 1) * stepHours, stepHours, steps };
 }
 
 /** Merges the counts of several hours or gateways. */
@@ -69,19 +70,22 @@ export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
 export function flowRows(query: FlowQuery, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
   return Array.from({ length: query.steps }, (_, step): FlowRow => {
     const { counts, queueAgeMs } = mergeStep(gateways.map((steps) => steps[step]));
-    const of = (key: string): number => counts[key] ?? 0;
+    const countOf = (key: string): number => counts[key] ?? 0;
     const byProtection = (direction: string) =>
       Object.fromEntries(
-        LEFT_AS.map((protection) => [protection, of(`decided ${direction} ${protection} passed`)]),
+        PROTECTION_KINDS.map((protection) => [
+          protection,
+          countOf(`decided ${direction} ${protection} passed`),
+        ]),
       );
     return {
       fromMs: (query.firstHour + step * query.stepHours) * HOUR_MS,
-      fromInside: of('received inside'),
-      fromOutside: of('received outside'),
-      refused: of('refused'),
-      delivered: of('sent delivered'),
-      deferred: of('sent deferred'),
-      bounced: of('sent bounced'),
+      fromInside: countOf('received inside'),
+      fromOutside: countOf('received outside'),
+      refused: countOf('refused'),
+      delivered: countOf('sent delivered'),
+      deferred: countOf('sent deferred'),
+      bounced: countOf('sent bounced'),
       outgoing: byProtection('outgoing') as FlowRow['outgoing'],
       incoming: byProtection('incoming') as FlowRow['incoming'],
       queueAgeMs,

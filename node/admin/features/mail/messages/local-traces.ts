@@ -14,7 +14,7 @@ import { type FlowTally, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
-const OWNER = /^[a-z0-9-]{1,80}$/;
+const NODE_ID_PATTERN = /^[a-z0-9-]{1,80}$/;
 
 export interface LocalTraces {
   /** Counts only this gateway's own messages. */
@@ -32,48 +32,48 @@ export async function localTraces(
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isOurs);
   const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
-  const own = await openTraceIndex(folders, log, keptDays);
-  const copies = new Map<string, Promise<TraceIndex>>();
-  const indexOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
+  const ownIndex = await openTraceIndex(folders, log, keptDays);
+  const replicaIndexes = new Map<string, Promise<TraceIndex>>();
+  const indexPathOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
 
   /** Replicas appear and disappear at run time. An index is deleted along with its journals. */
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
     const names = existsSync(layout.traceCopies) ? readdirSync(layout.traceCopies) : [];
-    const owners = names.filter((name) => OWNER.test(name));
+    const owners = names.filter((name) => NODE_ID_PATTERN.test(name));
     for (const owner of owners) {
       const journals = join(layout.traceCopies, owner);
-      if (!copies.has(owner))
-        copies.set(owner, openTraceIndex({ journals, index: indexOf(owner) }, log, keptDays));
+      if (!replicaIndexes.has(owner))
+        replicaIndexes.set(owner, openTraceIndex({ journals, index: indexPathOf(owner) }, log, keptDays));
     }
-    for (const [owner, index] of copies) {
+    for (const [owner, index] of replicaIndexes) {
       if (owners.includes(owner)) continue;
-      copies.delete(owner);
+      replicaIndexes.delete(owner);
       await (await index).close();
-      rmSync(indexOf(owner), { recursive: true, force: true });
+      rmSync(indexPathOf(owner), { recursive: true, force: true });
     }
     return Promise.all(
-      [...copies].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
+      [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
     );
   }
 
   return {
     flow,
     async answer(query) {
-      if (query.ask === 'flow') return onlyOwn({ flow: await flow.steps(query) });
-      if (query.ask === 'authorities') return onlyOwn({ authorities: readSeenAuthorities(layout) });
-      if (query.ask === 'decisions') return onlyOwn({ records: await records.of(query) });
-      if (query.ask === 'try-draft') return onlyOwn({ tried: await records.tryDraft(query) });
-      const sources = [[null, own] as const, ...(await syncReplicaIndexes())];
+      if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
+      if (query.ask === 'authorities') return localResponse({ authorities: readSeenAuthorities(layout) });
+      if (query.ask === 'decisions') return localResponse({ records: await records.of(query) });
+      if (query.ask === 'try-draft') return localResponse({ tried: await records.tryDraft(query) });
+      const sources = [[null, ownIndex] as const, ...(await syncReplicaIndexes())];
       return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, query))) };
     },
     async close() {
       await flow.close();
-      for (const index of [own, ...copies.values()]) await (await index).close();
+      for (const index of [ownIndex, ...replicaIndexes.values()]) await (await index).close();
     },
   };
 }
 
-const onlyOwn = (source: Partial<TraceResponseSource>): TraceResponse => ({
+const localResponse = (source: Partial<TraceResponseSource>): TraceResponse => ({
   sources: [{ of: null, moments: [], next: null, mails: [], ...source }],
 });
 

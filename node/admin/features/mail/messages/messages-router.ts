@@ -35,8 +35,8 @@ export async function listMessages(
   const endMs = Date.now() + GATHER_MS_MAX;
   const pages: MailPage[] = [];
   let { before } = query;
-  for (let left = limit; left > 0; left -= ROWS_MAX) {
-    const page = await traces.search({ ...request, before, limit: Math.min(left, ROWS_MAX) });
+  for (let remaining = limit; remaining > 0; remaining -= ROWS_MAX) {
+    const page = await traces.search({ ...request, before, limit: Math.min(remaining, ROWS_MAX) });
     pages.push(page);
     before = page.next;
     if (before === null || Date.now() > endMs) break;

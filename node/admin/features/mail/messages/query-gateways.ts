@@ -17,11 +17,11 @@ export function gatewayQuerier(
   gateways: OtherGateways,
 ): QueryGateways {
   return async (query, withinMs) => {
-    const own = local.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
+    const localResponse = local.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
     const text = JSON.stringify(query);
     const responses = await gateways.ask((node) => others.trace(node, text, withinMs));
     const answers = responses.map(({ node, name, answer }) => ({ node, name, sources: sourcesIn(answer) }));
-    return [await own, ...answers];
+    return [await localResponse, ...answers];
   };
 }
 
@@ -33,7 +33,7 @@ const sourcesIn = (answer: string | null): GatewayResponse['sources'] =>
 export function serveTraces(
   layout: Layout,
   local: LocalTraces,
-  waiting: (query: unknown) => Promise<unknown>,
+  handleAdminRequest: (query: unknown) => Promise<unknown>,
   log: Log,
 ): Promise<IpcServer> {
   return ipcServer(layout.traceSocket, {
@@ -43,7 +43,7 @@ export function serveTraces(
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
         return JSON.stringify(await local.answer(request.data));
       },
-      waiting: ({ question: query }: { question: unknown }) => waiting(query),
+      waiting: ({ question: query }: { question: unknown }) => handleAdminRequest(query),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

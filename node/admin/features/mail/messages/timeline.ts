@@ -36,45 +36,45 @@ export interface TimelineEntry {
   readonly reason: string;
 }
 
-type Moment = Omit<TimelineEntry, 'afterMs'>;
+type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 
-const BLANK = { host: '', answer: '', by: '', reason: '' };
+const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
 export function timelineOf(parts: MailParts): TimelineEntry[] {
   const { received, decided, sent, acts = [], holds = [], mailbox = [] } = parts;
-  const moments: Moment[] = [];
+  const events: TimelineEvent[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
-    moments.push({ ...BLANK, atMs, what: 'received', recipients, host: peer });
+    events.push({ ...EMPTY_FIELDS, atMs, what: 'received', recipients, host: peer });
   }
   for (const { atMs, recipient, why } of holds) {
-    moments.push({ ...BLANK, atMs, what: 'hold', recipients: [recipient], answer: why });
+    events.push({ ...EMPTY_FIELDS, atMs, what: 'hold', recipients: [recipient], answer: why });
   }
   for (const { recipient, rule, end, why, atMs } of decided?.recipients ?? []) {
     const answer = causeOf({ rule, why });
     const what = end === 'delivered' ? 'queued' : end;
-    moments.push({ ...BLANK, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer });
+    events.push({ ...EMPTY_FIELDS, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer });
   }
   for (const { atMs, act, recipients, by, reason } of acts) {
-    moments.push({ ...BLANK, atMs, what: `act-${act}`, recipients, by, reason });
+    events.push({ ...EMPTY_FIELDS, atMs, what: `act-${act}`, recipients, by, reason });
   }
   for (const { atMs, act, recipient } of mailbox) {
-    moments.push({ ...BLANK, atMs, what: `mailbox-${act}`, recipients: [recipient] });
+    events.push({ ...EMPTY_FIELDS, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
   for (const record of sent) {
     const { atMs, recipients, nextHop: host, reply: answer, by = '', reason = '' } = record;
     const outcome = outcomeOf(record);
-    if (outcome) moments.push({ atMs, what: `attempt-${outcome}`, recipients, host, answer, by, reason });
+    if (outcome) events.push({ atMs, what: `attempt-${outcome}`, recipients, host, answer, by, reason });
   }
-  const ordered = mergeRecipients(moments).sort((a, b) => a.atMs - b.atMs);
-  return ordered.map((moment, i) => ({ ...moment, afterMs: moment.atMs - (ordered[i - 1] ?? moment).atMs }));
+  const ordered = mergeRecipients(events).sort((a, b) => a.atMs - b.atMs);
+  return ordered.map((event, i) => ({ ...event, afterMs: event.atMs - (ordered[i - 1] ?? event).atMs }));
 }
 
 /** Merges simultaneous identical events for several recipients into one entry. */
-function mergeRecipients(moments: readonly Moment[]): Moment[] {
-  const groups = Map.groupBy(moments, ({ recipients: _, ...same }) => JSON.stringify(same));
+function mergeRecipients(events: readonly TimelineEvent[]): TimelineEvent[] {
+  const groups = Map.groupBy(events, ({ recipients: _, ...same }) => JSON.stringify(same));
   return [...groups.values()].map((group) => ({
-    ...(group[0] as Moment),
+    ...(group[0] as TimelineEvent),
     recipients: [...new Set(group.flatMap(({ recipients }) => recipients))],
   }));
 }

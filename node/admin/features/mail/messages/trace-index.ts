@@ -16,7 +16,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
-import { formatTimeKey, idOf, momentOf } from './build-trace.ts';
+import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
 import { withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
@@ -48,8 +48,8 @@ export interface TraceFolders {
 type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
 function indexKeys(parts: MailParts, spoolId: string): string[] {
-  const moment = momentOf(parts, spoolId);
-  return [`time!${moment}`, ...[...termsOf(parts)].map((term) => termPrefix(term) + moment)];
+  const timeKey = timeKeyOf(parts, spoolId);
+  return [`time!${timeKey}`, ...[...termsOf(parts)].map((term) => termPrefix(term) + timeKey)];
 }
 
 export async function openTraceIndex(
@@ -148,13 +148,13 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
   const mails = [...Map.groupBy(records, (record) => record.spoolId)];
   const stored = await store.getMany(mails.map(([id]) => `mail!${id}`));
   const writes: Write[] = [];
-  for (const [i, [id, own]] of mails.entries()) {
+  for (const [i, [id, newRecords]] of mails.entries()) {
     const old = stored[i] ? (JSON.parse(stored[i]) as MailParts) : null;
-    const parts = withRecords(old ?? NO_PARTS, own);
+    const parts = withRecords(old ?? NO_PARTS, newRecords);
     const keys = new Set(indexKeys(parts, id));
-    const known = new Set(old ? indexKeys(old, id) : []);
-    for (const key of known) if (!keys.has(key)) writes.push({ type: 'del', key });
-    for (const key of keys) if (!known.has(key)) writes.push({ type: 'put', key, value: '' });
+    const oldKeys = new Set(old ? indexKeys(old, id) : []);
+    for (const key of oldKeys) if (!keys.has(key)) writes.push({ type: 'del', key });
+    for (const key of keys) if (!oldKeys.has(key)) writes.push({ type: 'put', key, value: '' });
     writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
   }
   return writes;
@@ -165,7 +165,7 @@ async function prune(store: Store, beforeMs: number): Promise<void> {
   let rows = 0;
   for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
     rows += 1;
-    const id = idOf(key.slice('time!'.length));
+    const id = spoolIdOfTimeKey(key.slice('time!'.length));
     const stored = await store.get(`mail!${id}`);
     const keys = stored === undefined ? [key] : [key, ...indexKeys(JSON.parse(stored) as MailParts, id)];
     await store.batch([...keys, `mail!${id}`].map((k) => ({ type: 'del' as const, key: k })));

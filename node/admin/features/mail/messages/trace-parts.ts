@@ -7,19 +7,19 @@
 import { outcomeOf } from './build-trace.ts';
 import type { Decided, EarlierHold, MailboxRecord, MailParts, Sent, TraceRecord } from './trace-records.ts';
 
-const HOLDS_KEPT = 100;
-const LOOKS_KEPT = 40; // The most recent are shown.
-const ATTEMPTS_KEPT = 40; // Five days of hourly retries make 120; the UI shows the most recent.
+const QUARANTINE_RECORDS_MAX = 100;
+const REPLAY_RECORDS_MAX = 40; // The most recent are shown.
+const ATTEMPTS_MAX = 40; // Five days of hourly retries make 120; the UI shows the most recent.
 
 type Lists = Omit<MailParts, 'received' | 'decided'>;
 
 export function withRecords(parts: MailParts, records: readonly TraceRecord[]): MailParts {
-  let known = parts;
+  let merged = parts;
   for (const { of, record } of records) {
-    if (of === 'receive') known = { ...known, received: record };
-    if (of === 'protect') known = applyDecision(known, record);
+    if (of === 'receive') merged = { ...merged, received: record };
+    if (of === 'protect') merged = applyDecision(merged, record);
   }
-  return withLists(known, {
+  return withLists(merged, {
     sent: records.flatMap(({ of, record }) => (of === 'send' ? [record] : [])),
     acts: records.flatMap(({ of, record }) => (of === 'web' ? [record] : [])),
     looks: records.flatMap(({ of, record }) => (of === 'look' ? [record] : [])),
@@ -38,62 +38,62 @@ export function mergeParts(a: MailParts, b: MailParts): MailParts {
 function applyDecision(parts: MailParts, record: Decided): MailParts {
   const { decided } = parts;
   const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
-  const again = new Set(record.recipients.map(({ recipient }) => recipient));
-  const isDecided = ({ recipient }: { recipient: string }): boolean => again.has(recipient);
-  const ended = earlier
+  const redecided = new Set(record.recipients.map(({ recipient }) => recipient));
+  const isDecided = ({ recipient }: { recipient: string }): boolean => redecided.has(recipient);
+  const endedQuarantines = earlier
     .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
     .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));
   const recipients = [...earlier.filter((r) => !isDecided(r)), ...record.recipients];
-  const holds = keptHolds([...(parts.holds ?? []), ...ended]);
+  const holds = trimQuarantineRecords([...(parts.holds ?? []), ...endedQuarantines]);
   return { ...parts, decided: { ...record, recipients }, ...(holds.length > 0 && { holds }) };
 }
 
 function withLists(parts: MailParts, more: Lists): MailParts {
-  const both = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
+  const concatenated = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
     ...(list(parts) ?? []),
     ...(list(more) ?? []),
   ];
   const acts = sortedUnique(
-    both((lists) => lists.acts),
+    concatenated((lists) => lists.acts),
     ({ atMs, holdId }) => `${atMs} ${holdId}`,
   );
-  const looks = sortedUnique(
-    both((lists) => lists.looks),
+  const replays = sortedUnique(
+    concatenated((lists) => lists.looks),
     ({ atMs, by }) => `${atMs} ${by}`,
   );
-  const holds = keptHolds(both((lists) => lists.holds));
-  const mailbox = firstMarks(both((lists) => lists.mailbox));
+  const holds = trimQuarantineRecords(concatenated((lists) => lists.holds));
+  const mailbox = uniqueMailboxEvents(concatenated((lists) => lists.mailbox));
   return {
     received: parts.received,
     decided: parts.decided,
-    sent: keptAttempts(both((lists) => lists.sent)),
+    sent: trimAttempts(concatenated((lists) => lists.sent)),
     ...(acts.length > 0 && { acts }),
     ...(holds.length > 0 && { holds }),
     ...(mailbox.length > 0 && { mailbox }),
-    ...(looks.length > 0 && { looks: looks.slice(-LOOKS_KEPT) }),
+    ...(replays.length > 0 && { looks: replays.slice(-REPLAY_RECORDS_MAX) }),
   };
 }
 
 /** Transactions of one copy can end in the same millisecond, so the recipients are part of the identity. */
-function keptAttempts(sent: readonly Sent[]): Sent[] {
+function trimAttempts(sent: readonly Sent[]): Sent[] {
   const all = sortedUnique(
     sent,
     (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
   );
-  return keepLatest(all, ATTEMPTS_KEPT, (item) => {
+  return keepLatest(all, ATTEMPTS_MAX, (item) => {
     const keys = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
     return outcomeOf(item) ? keys.map((address) => `${item.queueId} ${address}`) : [];
   });
 }
 
-function keptHolds(holds: readonly EarlierHold[]): EarlierHold[] {
+function trimQuarantineRecords(holds: readonly EarlierHold[]): EarlierHold[] {
   const all = sortedUnique(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
-  return keepLatest(all, HOLDS_KEPT, ({ recipient }) => [recipient]);
+  return keepLatest(all, QUARANTINE_RECORDS_MAX, ({ recipient }) => [recipient]);
 }
 
 /** Two servers may report the same event; the earliest counts. */
-const firstMarks = (marks: readonly MailboxRecord[]): MailboxRecord[] =>
-  sortedUnique(marks, ({ act, recipient }) => `${act} ${recipient}`);
+const uniqueMailboxEvents = (events: readonly MailboxRecord[]): MailboxRecord[] =>
+  sortedUnique(events, ({ act, recipient }) => `${act} ${recipient}`);
 
 /** Sorts oldest first and keeps the first record of each identity. */
 function sortedUnique<T extends { readonly atMs: number }>(
@@ -114,6 +114,6 @@ function keepLatest<T>(records: T[], count: number, keysOf: (record: T) => reado
   if (records.length <= count) return records;
   const last = new Map<string, T>();
   for (const record of records) for (const keys of keysOf(record)) last.set(keys, record);
-  const kept = new Set([...last.values(), ...records.slice(-count)]);
-  return records.filter((record) => kept.has(record));
+  const retained = new Set([...last.values(), ...records.slice(-count)]);
+  return records.filter((record) => retained.has(record));
 }

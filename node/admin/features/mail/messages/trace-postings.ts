@@ -14,8 +14,8 @@ export interface Postings {
   close(): Promise<void>;
 }
 
-const AFTER_SEEK = 4; // Keys per read: few after a seek, more during a sequential scan.
-const READ_ON_MAX = 512;
+const KEYS_AFTER_SEEK = 4; // Keys per read: few after a seek, more during a sequential scan.
+const KEYS_PER_READ_MAX = 512;
 
 export interface Direction {
   /** Negative if `a` comes first. */
@@ -41,35 +41,35 @@ export const directionOf = (request: { readonly isOldestFirst?: boolean | undefi
 /** The moments stored under `prefix`. */
 export function storedPostings(store: Store, prefix: string, direction: Direction): Postings {
   const keys = store.keys({ gte: prefix, lt: `${prefix}\uffff`, reverse: direction === NEWEST_FIRST });
-  let read: string[] = [];
+  let buffered: string[] = [];
   let at = 0;
-  let count = AFTER_SEEK;
+  let count = KEYS_AFTER_SEEK;
   let isStarted = false;
   let isExhausted = false;
 
   async function readBatch(): Promise<boolean> {
-    read = (await keys.nextv(count)).map((key) => key.slice(prefix.length));
+    buffered = (await keys.nextv(count)).map((key) => key.slice(prefix.length));
     at = 0;
-    count = Math.min(count * 2, READ_ON_MAX);
-    isExhausted = read.length === 0;
+    count = Math.min(count * 2, KEYS_PER_READ_MAX);
+    isExhausted = buffered.length === 0;
     return !isExhausted;
   }
 
   return {
     async beyond(bound) {
-      while (at < read.length && direction.compare(read[at] as string, bound) <= 0) at += 1;
-      if (at < read.length) return read[at] as string;
+      while (at < buffered.length && direction.compare(buffered[at] as string, bound) <= 0) at += 1;
+      if (at < buffered.length) return buffered[at] as string;
       if (isExhausted) return null;
       // When the very next entry is wanted, reading on is cheaper than seeking.
-      if (!isStarted || read.at(-1) !== bound) {
+      if (!isStarted || buffered.at(-1) !== bound) {
         keys.seek(prefix + bound);
-        count = AFTER_SEEK;
+        count = KEYS_AFTER_SEEK;
       }
       isStarted = true;
       while (await readBatch()) {
-        at = read.findIndex((moment) => direction.compare(moment, bound) > 0);
-        if (at !== -1) return read[at] as string;
-        at = read.length;
+        at = buffered.findIndex((moment) => direction.compare(moment, bound) > 0);
+        if (at !== -1) return buffered[at] as string;
+        at = buffered.length;
       }
       return null;
     },
@@ -78,8 +78,8 @@ export function storedPostings(store: Store, prefix: string, direction: Directio
 }
 
 /** A posting list from unsorted moments in memory. */
-export function listedPostings(moments: Iterable<string>, { compare }: Direction): Postings {
-  const sorted = [...new Set(moments)].sort(compare);
+export function inMemoryPostings(timeKeys: Iterable<string>, { compare }: Direction): Postings {
+  const sorted = [...new Set(timeKeys)].sort(compare);
   let at = 0;
   return {
     async beyond(bound) {
@@ -91,7 +91,7 @@ export function listedPostings(moments: Iterable<string>, { compare }: Direction
 }
 
 /** The union of the lists. */
-export function anyOf(all: readonly Postings[], { compare }: Direction): Postings {
+export function unionOf(all: readonly Postings[], { compare }: Direction): Postings {
   return {
     async beyond(bound) {
       const firsts = await Promise.all(all.map((item) => item.beyond(bound)));
@@ -102,7 +102,7 @@ export function anyOf(all: readonly Postings[], { compare }: Direction): Posting
 }
 
 /** The intersection of the lists. Each lookup decrements `steps.left`. */
-export async function* inAll(
+export async function* intersectionOf(
   all: readonly Postings[],
   start: string,
   direction: Direction,
@@ -111,15 +111,15 @@ export async function* inAll(
   let bound = start;
   for (;;) {
     let candidate: string | null = null;
-    let agreed = 0;
-    for (let n = 0; agreed < all.length; n = (n + 1) % all.length) {
+    let matchingLists = 0;
+    for (let n = 0; matchingLists < all.length; n = (n + 1) % all.length) {
       steps.left -= 1;
       const found = await (all[n] as Postings).beyond(bound);
       if (found === null) return;
-      agreed = found === candidate ? agreed + 1 : 1;
+      matchingLists = found === candidate ? matchingLists + 1 : 1;
       candidate = found;
       bound = direction.justBefore(found);
-      if (steps.left <= 0 && agreed < all.length) yield { moment: found, fits: false };
+      if (steps.left <= 0 && matchingLists < all.length) yield { moment: found, fits: false };
     }
     const moment = candidate as string;
     yield { moment, fits: true };

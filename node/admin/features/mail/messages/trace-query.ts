@@ -13,21 +13,21 @@ import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-auth
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { mailPartsSchema } from './trace-records.ts';
-import { LEFT_WORDS } from './trace-terms.ts';
+import { PROTECTION_FILTERS } from './trace-terms.ts';
 
 export const ROWS_MAX = 100;
 export const TEXT_CHARS_MAX = 1000; // Fits the longest Message-ID.
-export const MOMENTS_MAX = 100;
+export const DECISION_TIMES_MAX = 100;
 
 const spoolId = z.string().min(1).max(100);
-const moment = z.string().regex(/^[0-9a-f]{12}!.{1,100}$/);
+const timeKey = z.string().regex(/^[0-9a-f]{12}!.{1,100}$/);
 
 /** Optional search filters. Gateways running an earlier version understand only queries that use none of them. */
 export const traceFilters = {
   from: z.string().max(TEXT_CHARS_MAX).optional(),
   to: z.string().max(TEXT_CHARS_MAX).optional(),
   rule: z.string().max(TEXT_CHARS_MAX).optional(),
-  left: z.enum(LEFT_WORDS).optional(),
+  left: z.enum(PROTECTION_FILTERS).optional(),
   server: z.string().max(TEXT_CHARS_MAX).optional(),
   sinceMs: z.number().int().nonnegative().optional(),
   untilMs: z.number().int().nonnegative().optional(),
@@ -52,7 +52,7 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('decisions'),
     spoolId,
-    aroundMs: z.array(z.number()).max(MOMENTS_MAX),
+    aroundMs: z.array(z.number()).max(DECISION_TIMES_MAX),
   }),
   /** What the draft rules would change for the newest messages. `version` is that of the rule set's stream. */
   z.strictObject({
@@ -68,7 +68,7 @@ export type TraceQuery = z.infer<typeof traceQuerySchema>;
 const sourceSchema = z.object({
   of: z.string().max(80).nullable(),
   /** For `find`. */
-  moments: z.array(moment).max(ROWS_MAX).default([]),
+  moments: z.array(timeKey).max(ROWS_MAX).default([]),
   next: z.string().max(200).nullable().default(null),
   /** For `parts`. */
   mails: z
@@ -82,7 +82,7 @@ const sourceSchema = z.object({
   /** For `decisions`. */
   records: z.array(z.string()).optional(),
   /** For `try-draft`. Absent if that gateway does not have the draft yet. */
-  tried: z.custom<TriedMails>(isTried).optional(),
+  tried: z.custom<TriedMails>(isDraftTrialResult).optional(),
 });
 export type TraceResponseSource = z.infer<typeof sourceSchema>;
 
@@ -90,7 +90,7 @@ export const traceResponseSchema = z.object({ sources: z.array(sourceSchema) });
 export type TraceResponse = z.infer<typeof traceResponseSchema>;
 
 /** A shallow check: the structure is large, and is only counted and displayed. */
-function isTried(value: unknown): boolean {
+function isDraftTrialResult(value: unknown): boolean {
   const { mails, changes, changed, unknown } = (value ?? {}) as Record<string, unknown>;
   return [mails, changes, changed, unknown].every(Array.isArray);
 }

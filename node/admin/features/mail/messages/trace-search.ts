@@ -6,23 +6,23 @@
  * list; the messages that pass the other filters are then scanned one by one.
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { formatTimeKey, idOf, momentOf } from './build-trace.ts';
+import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
 import type { MailState } from './trace-model.ts';
 import {
-  anyOf,
   type Direction,
   directionOf,
-  inAll,
-  listedPostings,
+  inMemoryPostings,
+  intersectionOf,
   type Postings,
   type Store,
   storedPostings,
+  unionOf,
 } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
 import {
   bareMessageId,
-  type LeftWord,
-  leftTerms,
+  type ProtectionFilter,
+  protectionTerms,
   type TermField,
   termOf,
   termsOf,
@@ -44,7 +44,7 @@ export interface TraceSearch {
   readonly to?: string | undefined;
   /** A rule name or prefix. */
   readonly rule?: string | undefined;
-  readonly left?: LeftWord | undefined;
+  readonly left?: ProtectionFilter | undefined;
   /** The next hop's name or address, or a prefix. */
   readonly server?: string | undefined;
   readonly sinceMs?: number | undefined;
@@ -64,7 +64,7 @@ const TERMS_MAX = 40; // Distinct terms per prefix that are read in parallel.
 const PREFIX_KEYS_MAX = 4_000; // For a prefix with more terms than that: keys that are sorted in memory.
 const IDS_MAX = 2_000; // Messages read at once for an ID prefix.
 const WORDS_MAX = 8;
-const NEWEST = 'g'; // Sorts after every hex digit.
+const MAX_TIME_KEY = 'g'; // Sorts after every hex digit.
 /** The gateway, its epoch and the start of the unique part (node/storage/spool/spool-id.ts). */
 const ID_PREFIX = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
 
@@ -82,9 +82,9 @@ interface SearchContext {
 }
 
 /** Whether a moment is within the search's time range. */
-export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boolean =>
-  (sinceMs === undefined || moment > formatTimeKey(sinceMs)) &&
-  (untilMs === undefined || moment < formatTimeKey(untilMs + 1));
+export const isInTimeRange = ({ sinceMs, untilMs }: TraceSearch, timeKey: string): boolean =>
+  (sinceMs === undefined || timeKey > formatTimeKey(sinceMs)) &&
+  (untilMs === undefined || timeKey < formatTimeKey(untilMs + 1));
 
 /** The fields that the search filters by, each with its text. */
 const fieldCriteria = (request: TraceSearch): [TermField, string][] =>
@@ -93,17 +93,19 @@ const fieldCriteria = (request: TraceSearch): [TermField, string][] =>
     .filter(([, text]) => text !== '');
 
 /** Whether a search matches a message with these terms and this ID. */
-export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
-  const { state, left, search } = request;
-  const begins = (fields: readonly TermField[], text: string): boolean => {
+export function matchesSearch(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
+  const { state, left: protection, search } = request;
+  const hasPrefix = (fields: readonly TermField[], text: string): boolean => {
     const prefixes = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
     return [...terms].some((term) => prefixes.some((item) => term.startsWith(item)));
   };
   return (
     (state === null || terms.has(termOf('state', state))) &&
-    (!left || leftTerms(left).some((term) => terms.has(term))) &&
-    fieldCriteria(request).every(([field, text]) => begins([field], text)) &&
-    wordsIn(search).every((word) => spoolId.startsWith(spoolIdIn(word) ?? word) || begins(WORD_FIELDS, word))
+    (!protection || protectionTerms(protection).some((term) => terms.has(term))) &&
+    fieldCriteria(request).every(([field, text]) => hasPrefix([field], text)) &&
+    wordsIn(search).every(
+      (word) => spoolId.startsWith(spoolIdIn(word) ?? word) || hasPrefix(WORD_FIELDS, word),
+    )
   );
 }
 
@@ -111,63 +113,63 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   const direction = directionOf(request);
   const filters = await filtersOf({ store, direction }, request);
   const { before, limit, sinceMs, untilMs } = request;
-  const until = untilMs === undefined ? NEWEST : formatTimeKey(untilMs + 1);
+  const until = untilMs === undefined ? MAX_TIME_KEY : formatTimeKey(untilMs + 1);
   const oldest = sinceMs === undefined ? '' : formatTimeKey(sinceMs);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
   const scanned = filters.filter(({ postings }) => postings === null);
   const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
   const steps = { left: STEPS_MAX };
-  const edge = request.isOldestFirst ? oldest : until;
-  const start = before !== null && direction.compare(before, edge) > 0 ? before : edge;
+  const rangeStart = request.isOldestFirst ? oldest : until;
+  const start = before !== null && direction.compare(before, rangeStart) > 0 ? before : rangeStart;
   const moments: string[] = [];
   let batch: string[] = [];
   /** Filters the current batch. Returns the cursor once the page is full. */
-  const take = async (): Promise<string | null> => {
-    const matching = scanned.length === 0 ? batch : await filterMoments(store, batch, scanned);
+  const flushBatch = async (): Promise<string | null> => {
+    const matching = scanned.length === 0 ? batch : await filterTimeKeys(store, batch, scanned);
     steps.left -= scanned.length === 0 ? 0 : batch.length * STEPS_PER_READ;
     batch = [];
     moments.push(...matching.slice(0, limit - moments.length));
     return moments.length >= limit ? (moments.at(-1) as string) : null;
   };
   try {
-    for await (const { moment, fits: matches } of inAll(all, start, direction, steps)) {
-      if (!isInTime(request, moment)) break;
-      if (matches) batch.push(moment);
+    for await (const { moment: timeKey, fits: matches } of intersectionOf(all, start, direction, steps)) {
+      if (!isInTimeRange(request, timeKey)) break;
+      if (matches) batch.push(timeKey);
       const isLast = steps.left <= 0;
       if (!isLast && batch.length < (scanned.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
-      const end = await take();
+      const end = await flushBatch();
       // A candidate not yet checked against all lists comes first on the next page.
       if (end !== null || steps.left <= 0)
-        return { moments, next: end ?? (matches ? moment : direction.justBefore(moment)) };
+        return { moments, next: end ?? (matches ? timeKey : direction.justBefore(timeKey)) };
     }
-    return { moments, next: await take() };
+    return { moments, next: await flushBatch() };
   } finally {
     for (const postings of all) await postings.close();
   }
 }
 
-async function filterMoments(
+async function filterTimeKeys(
   store: Store,
   moments: readonly string[],
   filters: readonly Filter[],
 ): Promise<string[]> {
-  const stored = await store.getMany(moments.map((moment) => `mail!${idOf(moment)}`));
-  return moments.filter((moment, i) => {
+  const stored = await store.getMany(moments.map((timeKey) => `mail!${spoolIdOfTimeKey(timeKey)}`));
+  return moments.filter((timeKey, i) => {
     const mail = stored[i];
     const terms = mail === undefined ? new Set<string>() : termsOf(JSON.parse(mail) as MailParts);
-    return filters.every(({ fits: matches }) => matches(terms, idOf(moment)));
+    return filters.every(({ fits: matches }) => matches(terms, spoolIdOfTimeKey(timeKey)));
   });
 }
 
 async function filtersOf(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
-  const { state, left } = request;
+  const { state, left: protection } = request;
   const filters: Filter[] = [];
-  if (state !== null) filters.push(exactly(context, [termOf('state', state)]));
-  if (left) filters.push(exactly(context, leftTerms(left)));
+  if (state !== null) filters.push(exactFilter(context, [termOf('state', state)]));
+  if (protection) filters.push(exactFilter(context, protectionTerms(protection)));
   for (const [field, text] of fieldCriteria(request))
     filters.push(await prefixFilter(context, [field], text));
   for (const word of wordsIn(request.search)) {
-    filters.push((await byId(context, word)) ?? (await prefixFilter(context, WORD_FIELDS, word)));
+    filters.push((await idFilter(context, word)) ?? (await prefixFilter(context, WORD_FIELDS, word)));
   }
   return filters;
 }
@@ -182,9 +184,9 @@ function wordsIn(search: string): string[] {
     .slice(0, WORDS_MAX);
 }
 
-function exactly({ store, direction }: SearchContext, terms: readonly string[]): Filter {
+function exactFilter({ store, direction }: SearchContext, terms: readonly string[]): Filter {
   return {
-    postings: anyOf(
+    postings: unionOf(
       terms.map((term) => storedPostings(store, termPrefix(term), direction)),
       direction,
     ),
@@ -203,11 +205,11 @@ async function prefixFilter(
   const prefixes = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
   const exactTerms: string[] = [];
   for (const term of prefixes) if (await isKnown(store, term)) exactTerms.push(term);
-  if (exactTerms.length > 0) return exactly(context, exactTerms);
+  if (exactTerms.length > 0) return exactFilter(context, exactTerms);
   const matches = (found: ReadonlySet<string>): boolean =>
     [...found].some((item) => prefixes.some((term) => item.startsWith(term)));
   const terms = await termsWithPrefix(store, prefixes);
-  if (terms !== null) return { ...exactly(context, terms), fits: matches };
+  if (terms !== null) return { ...exactFilter(context, terms), fits: matches };
   const moments: string[] = [];
   for (const term of prefixes) {
     const range = {
@@ -218,7 +220,7 @@ async function prefixFilter(
     for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
     if (moments.length > PREFIX_KEYS_MAX) return { postings: null, fits: matches };
   }
-  return { postings: listedPostings(moments, direction), fits: matches };
+  return { postings: inMemoryPostings(moments, direction), fits: matches };
 }
 
 /** The distinct terms with these prefixes, or null if there are too many to read in parallel. */
@@ -247,7 +249,7 @@ async function isKnown(store: Store, term: string): Promise<boolean> {
 }
 
 /** Matches a message ID, a derived ID or an ID prefix. Returns null if the word is none of these. */
-async function byId({ store, direction }: SearchContext, word: string): Promise<Filter | null> {
+async function idFilter({ store, direction }: SearchContext, word: string): Promise<Filter | null> {
   const id = spoolIdIn(word) ?? word;
   const stored = await store.get(`mail!${id}`);
   const found: [string, string][] = stored === undefined ? [] : [[id, stored]];
@@ -258,6 +260,6 @@ async function byId({ store, direction }: SearchContext, word: string): Promise<
   }
   if (found.length === 0) return null;
   if (found.length > IDS_MAX) return { postings: null, fits: (_, spoolId) => spoolId.startsWith(word) };
-  const moments = found.map(([item, value]) => momentOf(JSON.parse(value) as MailParts, item));
-  return { postings: listedPostings(moments, direction), fits: () => true };
+  const moments = found.map(([item, value]) => timeKeyOf(JSON.parse(value) as MailParts, item));
+  return { postings: inMemoryPostings(moments, direction), fits: () => true };
 }

@@ -5,15 +5,24 @@ import { stateOf } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
 
 /** The protection with which a copy left. `untouched`: unchanged, and possibly protected by its sender. */
-export const LEFT_AS = ['smime', 'openpgp', 'pdf', 'webmail', 'signed', 'clear', 'untouched'] as const;
-export type LeftAs = (typeof LEFT_AS)[number];
+export const PROTECTION_KINDS = [
+  'smime',
+  'openpgp',
+  'pdf',
+  'webmail',
+  'signed',
+  'clear',
+  'untouched',
+] as const;
+export type ProtectionKind = (typeof PROTECTION_KINDS)[number];
 
 /** Search values: one protection, or `unencrypted` for all those where this gateway did not encrypt. */
-export const LEFT_WORDS = [...LEFT_AS, 'unencrypted'] as const;
-export type LeftWord = (typeof LEFT_WORDS)[number];
+export const PROTECTION_FILTERS = [...PROTECTION_KINDS, 'unencrypted'] as const;
+export type ProtectionFilter = (typeof PROTECTION_FILTERS)[number];
 
-export const leftTerms = (word: LeftWord): string[] => {
-  const protections: readonly LeftAs[] = word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
+export const protectionTerms = (word: ProtectionFilter): string[] => {
+  const protections: readonly ProtectionKind[] =
+    word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
   return protections.map((protection) => termOf('left', protection));
 };
 
@@ -26,7 +35,7 @@ export const WORD_FIELDS: readonly TermField[] = ['from', 'to', 'message', 'serv
 const VALUE_CHARS_MAX = 320; // The longest address; keeps index keys short.
 const SERVER = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
 
-export const termOf = (field: TermField, value: string): string => `${field}!${cleaned(value)}`;
+export const termOf = (field: TermField, value: string): string => `${field}!${normaliseValue(value)}`;
 
 /** Accepts a Message-ID with or without angle brackets. */
 export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
@@ -52,7 +61,7 @@ export function termsOf(parts: MailParts): Set<string> {
   add('message', bareMessageId(decided?.messageId ?? ''));
   for (const { rule, copies } of decided?.recipients ?? []) {
     add('rule', rule);
-    for (const { protection } of copies) add('left', leftAs(protection));
+    for (const { protection } of copies) add('left', protectionKindOf(protection));
   }
   for (const { nextHop } of sent) {
     const { name, address } = SERVER.exec(nextHop)?.groups ?? {};
@@ -63,7 +72,7 @@ export function termsOf(parts: MailParts): Set<string> {
 }
 
 /** Classifies the protection string that the pipeline recorded (node/mail/protect/pipeline/enqueue/enqueue.ts). */
-export function leftAs(protection: string): LeftAs {
+export function protectionKindOf(protection: string): ProtectionKind {
   if (protection.startsWith('pdf')) return 'pdf';
   if (protection === 'webmail') return 'webmail';
   if (protection.endsWith('encrypted')) return protection.startsWith('openpgp') ? 'openpgp' : 'smime';
@@ -71,7 +80,7 @@ export function leftAs(protection: string): LeftAs {
   return protection === 'clear' ? 'clear' : 'untouched';
 }
 
-function cleaned(value: string): string {
+function normaliseValue(value: string): string {
   return value
     .toLowerCase()
     .replace(/[\u0000-\u001f\uffff]/g, '')

@@ -15,7 +15,13 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { stepOf } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
-import { isHeldAction, type LocalQueue, type LocalQueueList, NOT_HELD, NOT_QUEUED } from './local-queue.ts';
+import {
+  isHeldAction,
+  type LocalQueue,
+  type LocalQueueList,
+  NOT_QUARANTINED,
+  NOT_QUEUED,
+} from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
 import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
 import {
@@ -49,7 +55,7 @@ interface LocatedMessage extends LocalQueueList {
 }
 
 export function clusterQueue(
-  own: LocalQueue,
+  localQueue: LocalQueue,
   gateways: OtherGateways,
   queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
@@ -96,11 +102,12 @@ export function clusterQueue(
   }
 
   async function locate(where: 'queued' | 'held', input: string): Promise<LocatedMessage> {
-    const local = own
+    const local = localQueue
       .candidates(where, input)
       .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
-    const none = where === 'held' ? NOT_HELD : NOT_QUEUED;
-    if (gateways.isAlone || local.some(({ id }) => id === input)) return resolveShortId(input, local, none);
+    const notFoundText = where === 'held' ? NOT_QUARANTINED : NOT_QUEUED;
+    if (gateways.isAlone || local.some(({ id }) => id === input))
+      return resolveShortId(input, local, notFoundText);
     const responses = await queryAll({ ask: 'candidates', where, typed: input });
     const remote = responses.flatMap(({ node, name, answer }) =>
       answer && 'candidates' in answer
@@ -109,7 +116,7 @@ export function clusterQueue(
     );
     const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
     const missing = silent.length > 0 ? ` No response from: ${silent.join(', ')}.` : '';
-    return resolveShortId(input, [...local, ...remote], none + missing);
+    return resolveShortId(input, [...local, ...remote], notFoundText + missing);
   }
 
   /** Sends a request to the gateway that has the message. */
@@ -127,25 +134,25 @@ export function clusterQueue(
   const act: QueueService['act'] = async (request, by) => {
     const located = await locate(isHeldAction(request.act) ? 'held' : 'queued', request.id);
     const resolved = { ...request, id: located.id };
-    if (located.node === null) return own.act(resolved, by);
+    if (located.node === null) return localQueue.act(resolved, by);
     const answer = await queryOwner(located, { ask: 'act', request: resolved, by });
     return 'done' in answer ? answer.outcome : undefined;
   };
 
   return {
-    list: () => own.list(),
-    explainRoute: async (address) => own.explainRoute(address),
+    list: () => localQueue.list(),
+    explainRoute: async (address) => localQueue.explainRoute(address),
     async queuedEverywhere({ isHereOnly, ...query }) {
       const responses = isHereOnly ? [] : await queryLists({ ask: 'queued', question: query }, 'queuedAtMs');
-      const { lists, ...gaps } = collectLists(await own.queued(query), responses, (answer) =>
+      const { lists, ...gaps } = collectLists(await localQueue.queued(query), responses, (answer) =>
         'queued' in answer ? answer.queued : null,
       );
       return { ...mergeQueueLists(lists, query), ...gaps };
     },
     async actOnDomain(request, by) {
-      await own.recordForDomain(request, by);
+      await localQueue.recordForDomain(request, by);
       const [local, responses] = await Promise.all([
-        own.obeyForDomain(request, by),
+        localQueue.obeyForDomain(request, by),
         queryAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
       ]);
       const results = [{ name: gateways.self().name, messages: local }];
@@ -157,17 +164,19 @@ export function clusterQueue(
       const unconfirmed = results.flatMap(({ name, messages }) => (messages === null ? [name] : []));
       return { messages: sumOf(results.flatMap(({ messages }) => messages ?? [])), unconfirmed, silent };
     },
-    held: async () => own.held(),
+    held: async () => localQueue.held(),
     async heldEverywhere({ isHereOnly, ...query }) {
       const responses = isHereOnly ? [] : await queryLists({ ask: 'held', question: query }, 'heldAtMs');
-      const { lists, ...gaps } = collectLists(filterHeldRows(own.held(), query), responses, (answer) =>
-        'held' in answer ? answer.held : null,
+      const { lists, ...gaps } = collectLists(
+        filterHeldRows(localQueue.held(), query),
+        responses,
+        (answer) => ('held' in answer ? answer.held : null),
       );
       return { ...mergeHeldLists(lists, query), ...gaps };
     },
     async outline(input) {
       const located = await locate('held', input);
-      if (located.node === null) return own.outline(located.id);
+      if (located.node === null) return localQueue.outline(located.id);
       const answer = await queryOwner(located, { ask: 'outline', holdId: located.id });
       if (!('outline' in answer)) throw new Error('unexpected response type');
       return answer.outline;
@@ -184,9 +193,9 @@ export function clusterQueue(
         );
       };
       const results: ActEnd[] = [];
-      const open = [...new Set(ids)];
-      while (open.length > 0)
-        results.push(...(await Promise.all(open.splice(0, ACTION_CONCURRENCY).map(actOn))));
+      const remainingIds = [...new Set(ids)];
+      while (remainingIds.length > 0)
+        results.push(...(await Promise.all(remainingIds.splice(0, ACTION_CONCURRENCY).map(actOn))));
       return results;
     },
   };
@@ -222,32 +231,32 @@ const CANDIDATES_MAX = 50;
  * Serves another gateway's request about local waiting messages (queue-protocol.ts). A refusal is returned as a
  * response. Rejects with the code `malformed` for an invalid request.
  */
-export async function serveQueueRequest(own: LocalQueue, request: unknown): Promise<QueueResponse> {
+export async function serveQueueRequest(localQueue: LocalQueue, request: unknown): Promise<QueueResponse> {
   const query = queueRequestSchema.safeParse(request);
   if (!query.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
   try {
-    return await dispatch(own, query.data);
+    return await dispatch(localQueue, query.data);
   } catch (error) {
     if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
     throw error;
   }
 }
 
-async function dispatch(own: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
+async function dispatch(localQueue: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
   switch (query.ask) {
     case 'held':
-      return { held: filterHeldRows(own.held(), query.question) };
+      return { held: filterHeldRows(localQueue.held(), query.question) };
     case 'queued':
-      return { queued: await own.queued(query.question) };
+      return { queued: await localQueue.queued(query.question) };
     case 'domain-act':
-      return { done: true, messages: await own.obeyForDomain(query.request, query.by) };
+      return { done: true, messages: await localQueue.obeyForDomain(query.request, query.by) };
     case 'candidates':
-      return { candidates: own.candidates(query.where, query.typed).slice(0, CANDIDATES_MAX) };
+      return { candidates: localQueue.candidates(query.where, query.typed).slice(0, CANDIDATES_MAX) };
     case 'outline':
-      return { outline: await own.outline(query.holdId) };
+      return { outline: await localQueue.outline(query.holdId) };
     case 'act': {
       const request = { ...query.request, text: query.request.text ?? '' };
-      return { done: true, outcome: await own.act(request, query.by) };
+      return { done: true, outcome: await localQueue.act(request, query.by) };
     }
   }
 }

@@ -38,12 +38,12 @@ import {
   type ReleaseOutcome,
 } from './queue-types.ts';
 import {
-  ANY_QUEUED,
   type ListedMessage,
+  NO_QUEUE_FILTERS,
+  pendingRecipients,
   queuedList,
   queueRow,
   unreadRow,
-  waitingIn,
   withSpooled,
 } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
@@ -51,7 +51,7 @@ import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
 import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
 
 export const NOT_QUEUED = 'This message is not in the queue.';
-export const NOT_HELD = 'This message is not in quarantine.';
+export const NOT_QUARANTINED = 'This message is not in quarantine.';
 
 export interface LocalQueueList {
   readonly id: string;
@@ -69,7 +69,7 @@ interface QueuedPart extends LocalQueueList {
 type RecordedPart = Omit<QueuedPart, 'spooled'>;
 type Outcome = CommandOutcome | 'pending';
 
-const ACTED: Readonly<Record<HeldAct, HeldActRecord['act']>> = {
+const TRACED_ACTIONS: Readonly<Record<HeldAct, HeldActRecord['act']>> = {
   release: 'released',
   pastRule: 'released-past-rule',
   sendBack: 'returned',
@@ -92,11 +92,11 @@ const EVENTS = {
 } as const;
 
 /** For an undeliverable message, the queue commands that correspond to the quarantine actions. */
-const AS_QUEUED = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
+const QUEUE_ACTION_FOR = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
 const NO_RULE = 'This message was not quarantined by a rule, so there is no rule to bypass.';
 
-const NOT_DONE: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
+const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
   'too-late': ['conflict', 'Too late: the message has just left the queue. See its trace for the result.'],
   'in-progress': [
     'unavailable',
@@ -127,7 +127,7 @@ export const isHeldAction = (act: ActionRequest['act']): act is HeldAct =>
 const partOf = (mail: ListedMessage): QueuedPart => ({
   id: mail.queueId,
   sender: mail.sender,
-  recipients: waitingIn(mail),
+  recipients: pendingRecipients(mail),
 });
 
 export function localQueue(
@@ -188,8 +188,8 @@ export function localQueue(
     by: Actor,
     pastRule: string | null = null,
   ): Promise<void> {
-    const acted = { part: id, sender, recipients, at: by.atMs };
-    const act = type === 'HeldMailReleased' ? { type, pastRule, ...acted } : { type, ...acted };
+    const details = { part: id, sender, recipients, at: by.atMs };
+    const act = type === 'HeldMailReleased' ? { type, pastRule, ...details } : { type, ...details };
     const command = { type: 'RecordAct', act } as const;
     await perform(deps, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
   }
@@ -217,13 +217,14 @@ export function localQueue(
     const spooled = resolved.spooled && (await spool.described(resolved.spooled));
     const part = spooled ? partOf(spooled) : resolved;
     if (act === 'giveBack' && part.sender === null && part.recipients.length > 0)
-      throw new AdminRefusal(...NOT_DONE['no-sender']);
-    const isFinal = act === 'remove' || act === 'giveBack';
-    const record = (): Promise<unknown> => (isFinal ? recordAction : recordIfPossible)(EVENTS[act], part, by);
+      throw new AdminRefusal(...OUTCOME_REFUSALS['no-sender']);
+    const isIrreversible = act === 'remove' || act === 'giveBack';
+    const record = (): Promise<unknown> =>
+      (isIrreversible ? recordAction : recordIfPossible)(EVENTS[act], part, by);
     let outcome: Outcome;
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
-      if (isFinal) await requireWritableLog();
+      if (isIrreversible) await requireWritableLog();
       outcome = await applyToSpooled(spoolPorts, spooled, { act, text }, by);
       if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, by);
     } else {
@@ -234,7 +235,7 @@ export function localQueue(
     }
     // A message that left just before `retry` got what the operator wanted.
     if (outcome !== 'done' && !(act === 'retry' && outcome === 'too-late'))
-      throw new AdminRefusal(...NOT_DONE[outcome]);
+      throw new AdminRefusal(...OUTCOME_REFUSALS[outcome]);
   }
 
   /** Resolves to null if the command is on disk but `send` has not reported its result. */
@@ -252,10 +253,10 @@ export function localQueue(
   async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
     await untilDescribed(layout);
-    const mails = queuedList(layout, { ...ANY_QUEUED, domain }, spooled).total;
-    const acted = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
+    const mails = queuedList(layout, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
+    const details = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
     const stream = domainQueueStream(domain.toLowerCase());
-    const record = () => perform(deps, mailActsDecider, stream, { type: 'RecordAct', act: acted }, by);
+    const record = () => perform(deps, mailActsDecider, stream, { type: 'RecordAct', act: details }, by);
     if (act === 'remove' || act === 'giveBack') await record();
     else await tryRecording(record, act, domain, by);
   }
@@ -265,10 +266,10 @@ export function localQueue(
     { id, text = '' }: ActionRequest,
     by: Actor,
   ): Promise<ReleaseOutcome | undefined> {
-    const part = resolveShortId(id, heldParts(id), NOT_HELD);
+    const part = resolveShortId(id, heldParts(id), NOT_QUARANTINED);
     if (part.isInQueue) {
       if (act === 'pastRule') throw new AdminRefusal('not-allowed', NO_RULE);
-      await actOnQueued(AS_QUEUED[act], { act, id: part.id, text }, by);
+      await actOnQueued(QUEUE_ACTION_FOR[act], { act, id: part.id, text }, by);
       return act === 'drop'
         ? undefined
         : { end: act === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
@@ -306,14 +307,23 @@ export function localQueue(
     }
     const { holdId, spoolId, recipients } = part;
     const { actor, reason, atMs } = by;
-    const record = { event: 'acted', act: ACTED[act], atMs, spoolId, holdId, recipients, by: actor, reason };
+    const record = {
+      event: 'acted',
+      act: TRACED_ACTIONS[act],
+      atMs,
+      spoolId,
+      holdId,
+      recipients,
+      by: actor,
+      reason,
+    };
     deps.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
     return act === 'drop' ? undefined : releaseOutcome(deps, part, requestedAtMs);
   }
 
   /** `protect` picks the request up within a second. */
   function release({ holdId }: HeldRow, request: ReleaseRequest): void {
-    if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
+    if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_QUARANTINED);
   }
 
   return {
@@ -341,7 +351,7 @@ export function localQueue(
       return matchShortId(input, all).map(({ id, recipients }) => ({ id, recipients }));
     },
     async outline(input: string): Promise<MailOutline> {
-      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_HELD);
+      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_QUARANTINED);
       if (isInQueue)
         throw new AdminRefusal(
           'not-allowed',
@@ -357,7 +367,7 @@ export function localQueue(
 }
 
 function outlineRefusal(error: IpcError): Error {
-  if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_HELD);
+  if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_QUARANTINED);
   if (error.code === 'unreadable')
     return new AdminRefusal('malformed', `The structure of this message cannot be read: ${error.message}`);
   return toRefusal(error);

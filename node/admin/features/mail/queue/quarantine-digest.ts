@@ -20,7 +20,7 @@ import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldEverywhere, QueueService } from './queue-types.ts';
 
 const LISTED_MAX = 500;
-const SHOWN_MAX = 20; // Per reason; the admin UI shows all.
+const ROWS_PER_REASON_MAX = 20; // Per reason; the admin UI shows all.
 
 export type DigestService = Pick<QueueService, 'digest' | 'setDigest'>;
 
@@ -98,14 +98,16 @@ function digestLines(held: HeldEverywhere, language: Language, zone: string): st
   const t = noticeTexts(language);
   const lines: string[] = [];
   for (const { kind, mails } of held.kinds) {
-    const rows = held.rows.filter((row) => row.kind === kind).slice(0, SHOWN_MAX);
+    const rows = held.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
     lines.push(t(`quarantineDigest.kinds.${kind}`));
     for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
       const { day, time } = wallTime(heldAtMs, zone);
       const [first = '', ...others] = recipients;
       const to = others.length > 0 ? `${first} +${others.length}` : first;
-      const more = [rule ?? '', gateway].filter((text) => text !== '').join(', ');
-      lines.push(`  ${day} ${time}  ${sender || '<>'} → ${to}${more === '' ? '' : ` (${more})`}`);
+      const ruleAndGateway = [rule ?? '', gateway].filter((text) => text !== '').join(', ');
+      lines.push(
+        `  ${day} ${time}  ${sender || '<>'} → ${to}${ruleAndGateway === '' ? '' : ` (${ruleAndGateway})`}`,
+      );
     }
     if (mails > rows.length) lines.push(`  ${t('quarantineDigest.more', { count: mails - rows.length })}`);
     lines.push('');

@@ -10,9 +10,9 @@ import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { heldMail, heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
 import { heldCursor, mergePages, type NamedList, pageAfterCursor } from './pagination.ts';
 import type { CursorRequest, HeldList, HeldQuery, HeldRow } from './queue-types.ts';
-import { waitingIn } from './queued-messages.ts';
+import { pendingRecipients } from './queued-messages.ts';
 
-type Known = ReturnType<typeof heldMails>[number];
+type QuarantineEntry = ReturnType<typeof heldMails>[number];
 
 /** Oldest first. */
 export function heldRows(layout: Layout): HeldRow[] {
@@ -29,7 +29,7 @@ export function undeliverableRows(layout: Layout): HeldRow[] {
       holdId: state.queueId,
       spoolId: state.spoolId,
       sender: state.sender ?? '',
-      recipients: waitingIn(state),
+      recipients: pendingRecipients(state),
       sizeBytes:
         statSync(join(layout.queueReady, `${state.queueId}${QUEUE_FILE_SUFFIX}`), { throwIfNoEntry: false })
           ?.size ?? 0,
@@ -42,11 +42,11 @@ export function undeliverableRows(layout: Layout): HeldRow[] {
 
 /** Looks a message up by its full ID. */
 export function heldRow(layout: Layout, holdId: string): HeldRow | null {
-  const known = heldMail(layout, holdId);
-  return known && rowOf(known);
+  const entry = heldMail(layout, holdId);
+  return entry && rowOf(entry);
 }
 
-function rowOf({ holdId, spoolId, held }: Known): HeldRow {
+function rowOf({ holdId, spoolId, held }: QuarantineEntry): HeldRow {
   return {
     holdId,
     spoolId,
@@ -78,8 +78,10 @@ export function filterHeldRows(all: readonly HeldRow[], query: HeldQuery): HeldL
         ),
   );
   const kinds = HELD_KINDS.flatMap((item) => {
-    const same = rows.filter((row) => row.kind === item);
-    return same.length === 0 ? [] : [{ kind: item, mails: same.length, oldestMs: same[0]?.heldAtMs ?? 0 }];
+    const ofKind = rows.filter((row) => row.kind === item);
+    return ofKind.length === 0
+      ? []
+      : [{ kind: item, mails: ofKind.length, oldestMs: ofKind[0]?.heldAtMs ?? 0 }];
   });
   return { ...pageAfterCursor(matching, heldCursor, query), total: matching.length, kinds };
 }
@@ -96,10 +98,10 @@ export function mergeHeldLists(
   return {
     ...mergePages(lists, heldCursor, request),
     total: lists.reduce((sum, { list }) => sum + list.total, 0),
-    kinds: [...kinds].map(([kind, same]) => ({
+    kinds: [...kinds].map(([kind, ofKind]) => ({
       kind,
-      mails: same.reduce((sum, { mails }) => sum + mails, 0),
-      oldestMs: Math.min(...same.map(({ oldestMs }) => oldestMs)),
+      mails: ofKind.reduce((sum, { mails }) => sum + mails, 0),
+      oldestMs: Math.min(...ofKind.map(({ oldestMs }) => oldestMs)),
     })),
   };
 }

@@ -15,7 +15,7 @@ import {
 import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
 import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction } from './queue-types.ts';
 
-const MANY_MAX = 500; // Messages per request; each is recorded separately.
+const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
 
 const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
@@ -126,7 +126,7 @@ export const queueRouter = router({
       z
         .strictObject({
           act: z.enum(HELD_ACTIONS),
-          holdIds: z.array(waitingId).min(1).max(MANY_MAX),
+          holdIds: z.array(waitingId).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
           text: line(TEXT_CHARS_MAX).default(''),
         })

@@ -18,7 +18,7 @@ import type {
 const DOMAINS_MAX = 1_000; // Those with the most messages; a search finds the rest.
 const LEGACY_DOMAINS_MAX = 200; // Earlier versions truncate the list here without saying so.
 
-export const ANY_QUEUED: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
+export const NO_QUEUE_FILTERS: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
 /** The source of a row: an outgoing queue entry or a spooled message. */
 export type ListedMessage = Pick<QueueRow, 'isUnprocessed'> &
@@ -47,7 +47,7 @@ export const queueRow = (state: ListedMessage): QueuedRow => ({
   spoolId: state.spoolId,
   sender: state.sender ?? '',
   recipients: state.recipients.map((r) => r.address),
-  waiting: waitingIn(state),
+  waiting: pendingRecipients(state),
   queuedAtMs: state.queuedAtMs,
   attempts: state.attempts,
   nextAttemptMs: state.held ? null : state.nextAtMs,
@@ -68,7 +68,7 @@ export const unreadRow = (queueId: string, nowMs: number): QueuedRow => ({
   lastAnswer: 'not read by the send process yet',
 });
 
-export const waitingIn = (state: ListedMessage): string[] =>
+export const pendingRecipients = (state: ListedMessage): string[] =>
   state.recipients.flatMap((item) => (item.state === 'waiting' ? [item.address] : []));
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
@@ -98,14 +98,14 @@ export function queuedList(
   const rows: QueuedRow[] = [];
   for (const state of withSpooled(described, spooled)) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
-    const waiting = waitingIn(state);
-    const resolved = new Set(waiting.map(domainOf).filter(isSelected));
-    if (domain !== '' && resolved.size === 0) continue;
+    const waiting = pendingRecipients(state);
+    const selectedDomains = new Set(waiting.map(domainOf).filter(isSelected));
+    if (domain !== '' && selectedDomains.size === 0) continue;
     if (!matches(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer } = state;
     if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
     rows.push(queueRow(state));
-    for (const item of resolved) {
+    for (const item of selectedDomains) {
       const known = domains.get(item);
       if (known === undefined) {
         const { queuedAtMs: oldestMs, held } = state; // Messages are sorted oldest first.
@@ -130,20 +130,22 @@ const topDomains = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMo
   hasMoreDomains: domains.length > DOMAINS_MAX,
 });
 
-type Named = QueuedRow & { readonly gateway: string };
+type RowWithGateway = QueuedRow & { readonly gateway: string };
 
 /** Merges the lists of several gateways. */
 export function mergeQueueLists(
   lists: readonly NamedList<QueuedList>[],
   request: CursorRequest,
-): QueuedList<Named> {
+): QueuedList<RowWithGateway> {
   const sum = (of: (list: QueuedList) => number): number =>
     lists.reduce((all, { list }) => all + of(list), 0);
-  const same = Map.groupBy(
+  const byDomain = Map.groupBy(
     lists.flatMap(({ list }) => list.domains),
     ({ domain }) => domain,
   );
-  const { domains, hasMoreDomains } = topDomains([...same.values()].map((all) => all.reduce(mergeDomains)));
+  const { domains, hasMoreDomains } = topDomains(
+    [...byDomain.values()].map((all) => all.reduce(mergeDomains)),
+  );
   return {
     ...mergePages(lists, queuedCursor, request),
     total: sum((list) => list.total),

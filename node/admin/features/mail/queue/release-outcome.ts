@@ -11,7 +11,7 @@ const TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for this requ
 const POLL_MS = 100;
 
 /** The pipeline's results for a recipient, least favourable first. */
-const ENDS = [
+const OUTCOME_BY_RESULT = [
   ['deleted', 'deleted'],
   ['back-to-sender', 'bounced'],
   ['delivered', 'queued'],
@@ -52,8 +52,8 @@ async function findOutcome(
     rule,
     why: reason,
   });
-  const again = heldRow(layout, holdId);
-  if (again) return quarantined(again);
+  const requarantined = heldRow(layout, holdId);
+  if (requarantined) return quarantined(requarantined);
 
   const { sources } = await traces.answer({ ask: 'parts', spoolIds: [spoolId] });
   const decision = sources.find(({ of }) => of === null)?.mails[0]?.parts.decided;
@@ -61,12 +61,12 @@ async function findOutcome(
     ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= requestedAtMs,
   );
   if (results?.some(({ end }) => end === 'hold')) {
-    const some = heldRows(layout).find(
+    const quarantinedPart = heldRows(layout).find(
       (row) => row.spoolId === spoolId && row.recipients.some((to) => addresses.has(to)),
     );
-    return some ? quarantined(some) : null;
+    return quarantinedPart ? quarantined(quarantinedPart) : null;
   }
-  for (const [traced, end] of ENDS) {
+  for (const [traced, end] of OUTCOME_BY_RESULT) {
     const result = results?.find((item) => item.end === traced);
     if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : causeOf(result) };
   }

@@ -12,7 +12,7 @@ import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-co
 import { dropHeld, holdIdOf, isBeingReleased, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { DomainActionRequest } from './queue-types.ts';
-import { isAddressIn, waitingIn } from './queued-messages.ts';
+import { isAddressIn, pendingRecipients } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
 import type { SpooledMessage } from './spooled-messages.ts';
 
@@ -42,7 +42,7 @@ export async function applyToSpooled(
   const { layout, protect } = ports;
   const { spoolId } = mail;
   const { actor, reason } = by;
-  const recipients = waitingIn(mail);
+  const recipients = pendingRecipients(mail);
   const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
   const traceAction = (done: HeldActRecord['act']): CommandOutcome => {
     const record = { act: done, atMs: Date.now(), spoolId, holdId, recipients, by: actor, reason };
@@ -58,14 +58,14 @@ export async function applyToSpooled(
     return (await withTimeout(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
   if (act === 'remove') {
-    const end = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');
-    if (end === 'failed') return 'not-running';
-    return end ? traceAction('dropped') : 'busy';
+    const result = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');
+    if (result === 'failed') return 'not-running';
+    return result ? traceAction('dropped') : 'busy';
   }
   if (act === 'giveBack' && !mail.mayBounce) return 'no-sender';
   if (mail.held && isBeingReleased(layout, holdId)) return 'busy';
-  const end = mail.held || (await withdraw('hold'));
-  if (end !== true) return end === false ? 'busy' : 'not-running';
+  const result = mail.held || (await withdraw('hold'));
+  if (result !== true) return result === false ? 'busy' : 'not-running';
   if (act === 'stop') return 'done';
 
   const requestedAtMs = Date.now();
@@ -85,20 +85,20 @@ export async function applyToSpooledDomain(
 ): Promise<CommandResult> {
   const { act } = command;
   const isSelected = isAddressIn(domain);
-  const isFinal = act === 'remove' || act === 'giveBack';
+  const isIrreversible = act === 'remove' || act === 'giveBack';
   const deadlineMs = performance.now() + DOMAIN_MS;
   const applyTo = async (mail: SpooledMessage): Promise<CommandOutcome> => {
     if (mail.recipients.length === 0) return 'unread';
-    if (isFinal && !waitingIn(mail).every(isSelected)) return 'mixed';
+    if (isIrreversible && !pendingRecipients(mail).every(isSelected)) return 'mixed';
     return performance.now() < deadlineMs ? applyToSpooled(ports, mail, command, by) : 'busy';
   };
-  const resolved = mails.filter((mail) => {
+  const selected = mails.filter((mail) => {
     const isSkipped = (act === 'retry' && mail.held) || (act === 'resume' && !mail.held);
-    return !isSkipped && (mail.recipients.length === 0 || waitingIn(mail).some(isSelected));
+    return !isSkipped && (mail.recipients.length === 0 || pendingRecipients(mail).some(isSelected));
   });
   const result: CommandResult = {};
-  for (let at = 0; at < resolved.length; at += BATCH_SIZE)
-    for (const outcome of await Promise.all(resolved.slice(at, at + BATCH_SIZE).map(applyTo)))
+  for (let at = 0; at < selected.length; at += BATCH_SIZE)
+    for (const outcome of await Promise.all(selected.slice(at, at + BATCH_SIZE).map(applyTo)))
       result[outcome] = (result[outcome] ?? 0) + 1;
   return result;
 }

@@ -17,7 +17,7 @@ const RESPONSE_MS = 700; // All steps of a listing together must be shorter than
 const JUST_ARRIVED_MS = 5000;
 const POLL_MS = 50;
 const BATCH_SIZE = 100;
-const UNKNOWN: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true };
+const UNKNOWN_ENVELOPE: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true };
 
 export interface SpooledMessage extends ListedMessage {
   readonly mayBounce: boolean;
@@ -31,7 +31,7 @@ interface SpoolPorts {
   readonly traces: Pick<LocalTraces, 'answer'>;
 }
 
-interface Cached {
+interface CachedEnvelope {
   /** The file's mtime: a part released from quarantine returns under the same ID as a new file. */
   readonly stamp: number;
   readonly envelope: SpooledEnvelope;
@@ -42,8 +42,8 @@ const orNull = <T>(call: Promise<T>): Promise<T | null> =>
   Promise.race([call.catch(() => null), wait(RESPONSE_MS, null, { ref: false })]);
 
 export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
-  const cache = new Map<string, Cached>();
-  const stampOf = (id: string): number | undefined =>
+  const cache = new Map<string, CachedEnvelope>();
+  const mtimeOf = (id: string): number | undefined =>
     statSync(spooledFileOf(layout, id), { throwIfNoEntry: false })?.mtimeMs;
   const spoolIds = (): string[] =>
     existsSync(layout.spoolReady)
@@ -51,7 +51,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
       : [];
 
   /** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */
-  async function traced(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
+  async function envelopesFromTrace(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
     const envelopes = new Map<string, SpooledEnvelope>();
     if (ids.length === 0) return envelopes;
     const { sources } = await traces.answer({ ask: 'parts', spoolIds: ids });
@@ -62,38 +62,45 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
         const { sender } = parts.received ?? decided ?? {};
         if (sender === undefined || envelopes.has(spoolId)) continue;
         const quarantined = new Set(holds.get(spoolId)?.flatMap(({ held }) => held?.recipients ?? []));
-        const open = decided?.recipients.flatMap(({ end, recipient }) => (end === 'hold' ? [recipient] : []));
-        const recipients = (open ?? parts.received?.recipients ?? []).filter((to) => !quarantined.has(to));
+        const undecidedRecipients = decided?.recipients.flatMap(({ end, recipient }) =>
+          end === 'hold' ? [recipient] : [],
+        );
+        const recipients = (undecidedRecipients ?? parts.received?.recipients ?? []).filter(
+          (to) => !quarantined.has(to),
+        );
         envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
       }
     return envelopes;
   }
 
   async function read(ids: readonly string[], isProtectUp: boolean): Promise<void> {
-    const stamps = ids.map(stampOf);
-    const opened = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
-    const fromTrace = await traced(ids.filter((_, n) => !opened?.[n]));
+    const mtimes = ids.map(mtimeOf);
+    const decrypted = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
+    const fromTrace = await envelopesFromTrace(ids.filter((_, n) => !decrypted?.[n]));
     for (const [n, id] of ids.entries()) {
-      const [stamp, envelope] = [stamps[n], opened?.[n] ?? fromTrace.get(id)];
-      if (stamp !== undefined && envelope) cache.set(id, { stamp, envelope, isFromTrace: !opened?.[n] });
+      const [stamp, envelope] = [mtimes[n], decrypted?.[n] ?? fromTrace.get(id)];
+      if (stamp !== undefined && envelope) cache.set(id, { stamp, envelope, isFromTrace: !decrypted?.[n] });
     }
   }
 
   function entries(ids: readonly string[], reasonOf: (id: string) => string): SpooledMessage[] {
-    const taken = new Set(ids);
+    const listedIds = new Set(ids);
     const stopped = heldMails(layout).flatMap(({ holdId, spoolId, held }): SpooledMessage[] => {
       if (held?.reason !== STOPPED) return [];
-      const queueId = taken.has(spoolId) ? holdId : unprocessedIdOf(spoolId);
-      taken.add(spoolId);
+      const queueId = listedIds.has(spoolId) ? holdId : unprocessedIdOf(spoolId);
+      listedIds.add(spoolId);
       const envelope = { ...held, mayBounce: held.sender !== null };
       return [{ ...entry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
     });
-    return [...ids.map((id) => entry(id, cache.get(id)?.envelope ?? UNKNOWN, reasonOf(id))), ...stopped];
+    return [
+      ...ids.map((id) => entry(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, reasonOf(id))),
+      ...stopped,
+    ];
   }
 
   /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
   async function idsAfterSettling(waits: ReadonlyMap<string, string>): Promise<string[]> {
-    const isStillHere = (id: string): boolean => stampOf(id) !== undefined;
+    const isStillHere = (id: string): boolean => mtimeOf(id) !== undefined;
     const ids = spoolIds();
     const arrived = ids.filter(
       (id) => !waits.has(id) && Date.now() - (spooledAtMs(id) ?? 0) < JUST_ARRIVED_MS,
@@ -112,21 +119,21 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
       const waits = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );
-      const stamps = new Map<string, number>();
+      const mtimes = new Map<string, number>();
       for (const id of state?.isPaused === false ? await idsAfterSettling(waits) : spoolIds()) {
-        const stamp = stampOf(id);
-        if (stamp !== undefined) stamps.set(id, stamp);
+        const stamp = mtimeOf(id);
+        if (stamp !== undefined) mtimes.set(id, stamp);
       }
-      for (const [id, { stamp }] of cache) if (stamps.get(id) !== stamp) cache.delete(id);
-      const ids = [...stamps.keys()].sort();
-      const guessed = state === null ? [] : ids.filter((id) => cache.get(id)?.isFromTrace);
-      const unread = [...ids.filter((id) => !cache.has(id)), ...guessed];
+      for (const [id, { stamp }] of cache) if (mtimes.get(id) !== stamp) cache.delete(id);
+      const ids = [...mtimes.keys()].sort();
+      const fromTraceOnly = state === null ? [] : ids.filter((id) => cache.get(id)?.isFromTrace);
+      const unread = [...ids.filter((id) => !cache.has(id)), ...fromTraceOnly];
       const deadlineMs = performance.now() + RESPONSE_MS;
       for (let at = 0; at < unread.length && performance.now() < deadlineMs; at += BATCH_SIZE)
         await read(unread.slice(at, at + BATCH_SIZE), state !== null);
-      const otherwise = state?.isPaused ? 'mail processing is paused' : 'being processed';
+      const defaultReason = state?.isPaused ? 'mail processing is paused' : 'being processed';
       return entries(ids, (id) =>
-        state === null ? 'the protect process does not respond' : (waits.get(id) ?? otherwise),
+        state === null ? 'the protect process does not respond' : (waits.get(id) ?? defaultReason),
       );
     },
     /** Adds the envelope, if it can be read. */
@@ -134,7 +141,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
       if (mail.held) return mail;
       cache.delete(mail.spoolId);
       await read([mail.spoolId], true);
-      return entry(mail.spoolId, cache.get(mail.spoolId)?.envelope ?? UNKNOWN, '');
+      return entry(mail.spoolId, cache.get(mail.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
     },
   };
 }

@@ -99,8 +99,8 @@ const HOSTS_MAX = 30;
 const POLICY_LIMITS = { timeoutMs: 15_000, bytesMax: 64 * 1024 }; // A user is waiting.
 const HTTP_OK = 200;
 const DAY_S = 86_400;
-const SAFETIES: readonly WaySafety[] = ['proven', 'named', 'encrypted', 'offered', 'clear', 'closed'];
-const BY_LEVEL = {
+const SAFETY_ORDER: readonly WaySafety[] = ['proven', 'named', 'encrypted', 'offered', 'clear', 'closed'];
+const SAFETY_BY_TLS_LEVEL = {
   none: 'clear',
   opportunistic: 'offered',
   mandatory: 'encrypted',
@@ -113,13 +113,13 @@ export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { 
 async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const { settings, fetch } = deps;
   const spec = createRouter(settings.send.routes)(`postmaster@${domain}`, false);
-  if (spec.target.kind === 'host') return routed(domain, spec, spec.target.host);
+  if (spec.target.kind === 'host') return describeFixedRoute(domain, spec, spec.target.host);
   const dns = resolverVia(fetch);
   const target = spec.target.domain;
   const policy = settings.send.mtaSts ? await policyOf(target, dns, deps) : null;
   const reports = await dns(`_smtp._tls.${target}`, 'TXT').then(textsIn, () => []);
-  const validates = secureDnsOf(settings) !== null;
-  const about = {
+  const hasValidatingResolver = secureDnsOf(settings) !== null;
+  const commonFields = {
     domain,
     route: null,
     mtaSts: policy && { mode: policy.mode, mx: policy.mx, days: Math.round(policy.maxAgeS / DAY_S) },
@@ -127,28 +127,34 @@ async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   };
   const mx = await dns(target, 'MX').catch((error: Error) => error);
   if (mx instanceof Error) {
-    const nothing = { hosts: [], isSigned: validates ? false : null } as const;
-    return { ...about, ...nothing, safety: 'closed', problem: mx.message };
+    const emptyFields = { hosts: [], isSigned: hasValidatingResolver ? false : null } as const;
+    return { ...commonFields, ...emptyFields, safety: 'closed', problem: mx.message };
   }
   const names = hostsIn(mx.records, target);
   const nextHop = mx.isSecure ? [...new Set([target, mx.owner])] : null;
-  const rules = { port: spec.port, policy, dns: validates ? dns : null };
+  const rules = { port: spec.port, policy, dns: hasValidatingResolver ? dns : null };
   const hosts = await Promise.all(
     names.map(async (host) => {
       const requirement = await requirementAt(host, nextHop, rules).catch((error: Error) => error);
       return describeHost(host, requirement, spec.tls);
     }),
   );
-  const open = hosts.filter(({ safety }) => safety !== 'closed');
+  const usableHosts = hosts.filter(({ safety }) => safety !== 'closed');
   const problem =
-    names.length === 0 ? 'it accepts no mail' : open.length === 0 ? (hosts[0]?.problem ?? '') : '';
-  const isSigned = validates ? mx.isSecure : null;
-  return { ...about, hosts, isSigned, safety: worst(open.map(({ safety }) => safety)), problem };
+    names.length === 0 ? 'it accepts no mail' : usableHosts.length === 0 ? (hosts[0]?.problem ?? '') : '';
+  const isSigned = hasValidatingResolver ? mx.isSecure : null;
+  return {
+    ...commonFields,
+    hosts,
+    isSigned,
+    safety: worst(usableHosts.map(({ safety }) => safety)),
+    problem,
+  };
 }
 
-function routed(domain: string, { port, tls }: DestinationSpec, host: string): WayCheck {
-  const nothing = { hosts: [], mtaSts: null, isSigned: null, reports: [], problem: '' } as const;
-  return { domain, safety: BY_LEVEL[tls], route: { host, port, level: tls }, ...nothing };
+function describeFixedRoute(domain: string, { port, tls }: DestinationSpec, host: string): WayCheck {
+  const emptyFields = { hosts: [], mtaSts: null, isSigned: null, reports: [], problem: '' } as const;
+  return { domain, safety: SAFETY_BY_TLS_LEVEL[tls], route: { host, port, level: tls }, ...emptyFields };
 }
 
 /** Resolves through `fetch`, the process that has network access. */
@@ -184,8 +190,8 @@ async function policyOf(
     ({ records }) => stsIdIn(records as string[][]),
     () => null,
   );
-  const now = id === null || id === cached?.id ? null : await publishedPolicy(domain, fetch);
-  const policy = now ?? cached;
+  const published = id === null || id === cached?.id ? null : await publishedPolicy(domain, fetch);
+  const policy = published ?? cached;
   return policy?.mode === 'none' ? null : policy;
 }
 
@@ -213,22 +219,27 @@ function describeHost(host: string, requirement: TlsRequirement | Error | null, 
     return { host, safety: 'closed', by: '', tlsa: [], problem };
   }
   const level = levelFor(requirement, route);
-  const proof = proofOf(requirement, level);
+  const authentication = proofOf(requirement, level);
   return {
     host,
-    safety: proof === null ? BY_LEVEL[level] : proof === 'certificate' ? 'named' : 'proven',
-    by: requirement.kind === 'dane' ? 'dane' : proof === 'mta-sts' ? 'mta-sts' : '',
+    safety:
+      authentication === null
+        ? SAFETY_BY_TLS_LEVEL[level]
+        : authentication === 'certificate'
+          ? 'named'
+          : 'proven',
+    by: requirement.kind === 'dane' ? 'dane' : authentication === 'mta-sts' ? 'mta-sts' : '',
     tlsa: requirement.kind === 'dane' ? requirement.records.map(textOf) : [],
     problem: '',
   };
 }
 
 const worst = (all: readonly WaySafety[]): WaySafety =>
-  SAFETIES.findLast((safety) => all.includes(safety)) ?? 'closed';
+  SAFETY_ORDER.findLast((safety) => all.includes(safety)) ?? 'closed';
 
-const DOMAINS_SHOWN = 5_000; // Enough for a large company's partners; half a megabyte.
-const FAULTS_SHOWN = 10;
-const REPORTERS_SHOWN = 20;
+const DOMAINS_MAX = 5_000; // Enough for a large company's partners; half a megabyte.
+const FAULTS_MAX = 10;
+const REPORTERS_MAX = 20;
 const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
 export type TlsOutService = ReturnType<typeof tlsOutService>;
@@ -250,31 +261,31 @@ export function tlsOutService(deps: RouteDeps) {
         ({ policy }) => policy.domain,
       );
       const all = [...byDomain].map(([domain, found]) => ({
-        ...summed(
+        ...sumResults(
           domain,
           found.map(({ policy }) => policy),
         ),
-        by: [...new Set(found.map(({ report }) => report.organisation))].slice(0, REPORTERS_SHOWN),
+        by: [...new Set(found.map(({ report }) => report.organisation))].slice(0, REPORTERS_MAX),
         isUnproven: found.some(({ report }) => !report.isProven),
       }));
-      return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_SHOWN);
+      return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_MAX);
     },
     /** Covers this gateway only. */
-    async statistics({ days: wanted }: { days: number }): Promise<WayStatistics> {
-      const days = daysWithResults(deps.layout).slice(-wanted);
+    async statistics({ days: dayCount }: { days: number }): Promise<WayStatistics> {
+      const days = daysWithResults(deps.layout).slice(-dayCount);
       const found = new Map<string, PolicyResults[]>();
       for (const day of days) {
         for (const [domain, results] of Object.entries(readTlsResults(deps.layout, day)))
           found.set(domain, [...(found.get(domain) ?? []), ...results]);
       }
-      const all = [...found].map(([domain, results]) => summed(domain, results));
+      const all = [...found].map(([domain, results]) => sumResults(domain, results));
       all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded);
       return {
         days,
         succeeded: sum(all, 'succeeded'),
         failed: sum(all, 'failed'),
-        domains: all.slice(0, DOMAINS_SHOWN),
-        isCut: all.length > DOMAINS_SHOWN,
+        domains: all.slice(0, DOMAINS_MAX),
+        isCut: all.length > DOMAINS_MAX,
         reports: deps.settings.send.tlsReports !== undefined,
       };
     },
@@ -289,7 +300,7 @@ type Counted = Pick<PolicyResults, 'succeeded' | 'failed'> & {
   readonly faults: readonly Omit<TlsFaultRow, 'address'>[];
 };
 
-function summed(domain: string, results: readonly Counted[]): WayResults {
+function sumResults(domain: string, results: readonly Counted[]): WayResults {
   const faults = new Map<string, { type: string; host: string; code: string; sessions: number }>();
   for (const { type, host, code, sessions } of results.flatMap((item) => item.faults)) {
     const key = `${type} ${host} ${code}`;
@@ -301,6 +312,6 @@ function summed(domain: string, results: readonly Counted[]): WayResults {
     succeeded: sum(results, 'succeeded'),
     failed: sum(results, 'failed'),
     policies: [...new Set(types)],
-    faults: [...faults.values()].sort((a, b) => b.sessions - a.sessions).slice(0, FAULTS_SHOWN),
+    faults: [...faults.values()].sort((a, b) => b.sessions - a.sessions).slice(0, FAULTS_MAX),
   };
 }

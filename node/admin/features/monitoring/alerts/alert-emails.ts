@@ -43,10 +43,10 @@ export async function sendAlertEmail(deps: EmailDeps, mail: InternalNotice): Pro
 /** Handles another gateway's request. Returns null for requests of other kinds. */
 export function handleAlertEmailRequest(deps: EmailDeps, request: unknown): Promise<Response> | null {
   const mail = requestSchema.safeParse(request).data?.mail;
-  return mail ? take(deps, mail) : null;
+  return mail ? queueForPeer(deps, mail) : null;
 }
 
-async function take(deps: EmailDeps, mail: InternalNotice): Promise<Response> {
+async function queueForPeer(deps: EmailDeps, mail: InternalNotice): Promise<Response> {
   const isChannel = deps.models.alarmChannels
     .all()
     .some(({ kind, target }) => kind === 'mail' && target === mail.to);

@@ -55,8 +55,8 @@ export function createAlertMonitor(deps: MonitorDeps) {
   const { health, note } = channelHealths(deps);
 
   async function attempt(channel: AlarmChannel, messages: readonly AlertMessage[]): Promise<string | null> {
-    const obstacle = channelProblem(deps, channel);
-    if (obstacle !== null) return obstacle;
+    const configProblem = channelProblem(deps, channel);
+    if (configProblem !== null) return configProblem;
     const problem = await senders.send(channel, messages).then(() => null, problemOf);
     note(channel, problem);
     return problem;
@@ -85,13 +85,15 @@ export function createAlertMonitor(deps: MonitorDeps) {
       }
       const channels = models.alarmChannels.all();
       const due = channels.map((channel) => dueNotices(state, channel, nowMs(), settings.alarms));
-      const isShared = ({ event, record }: AlertNotice): boolean =>
+      const isClusterWide = ({ event, record }: AlertNotice): boolean =>
         record.alarm.of === 'cluster' && event !== 'ended';
       // Null if the lock holder is unknown. Every gateway then sends critical alerts: twice is better than never.
-      const leads = due.flat().some(isShared) && (await deps.leads().catch(() => null));
-      const isOurs = (notice: AlertNotice): boolean =>
-        !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
-      await Promise.all(channels.map((channel, index) => notify(channel, due[index]?.filter(isOurs) ?? [])));
+      const isLeader = due.flat().some(isClusterWide) && (await deps.leads().catch(() => null));
+      const shouldSend = (notice: AlertNotice): boolean =>
+        !isClusterWide(notice) || (isLeader ?? notice.record.alarm.severity === 'red');
+      await Promise.all(
+        channels.map((channel, index) => notify(channel, due[index]?.filter(shouldSend) ?? [])),
+      );
       forgetRemovedChannels(state, channels);
       file.write(state.records);
       await senders.prepare(channels);
@@ -107,10 +109,10 @@ export function createAlertMonitor(deps: MonitorDeps) {
 /** Keyed by the read model's channel object, so editing a channel resets its state. */
 function channelHealths(deps: MonitorDeps) {
   const { log, nowMs } = deps;
-  const tried = new WeakMap<AlarmChannel, ChannelHealth>();
+  const lastResults = new WeakMap<AlarmChannel, ChannelHealth>();
   const blockedSince = new WeakMap<AlarmChannel, number>();
   const lastOf = (channel: AlarmChannel): ChannelHealth =>
-    tried.get(channel) ?? { sentAtMs: null, failure: null };
+    lastResults.get(channel) ?? { sentAtMs: null, failure: null };
   return {
     /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
     health(channel: AlarmChannel): ChannelHealth {
@@ -127,8 +129,11 @@ function channelHealths(deps: MonitorDeps) {
     note(channel: AlarmChannel, problem: string | null): void {
       const { sentAtMs, failure } = lastOf(channel);
       const lastMs = nowMs();
-      if (problem === null) return void tried.set(channel, { sentAtMs: lastMs, failure: null });
-      tried.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
+      if (problem === null) return void lastResults.set(channel, { sentAtMs: lastMs, failure: null });
+      lastResults.set(channel, {
+        sentAtMs,
+        failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem },
+      });
       if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'cannot send alerts');
     },
   };

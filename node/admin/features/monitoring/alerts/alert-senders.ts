@@ -42,17 +42,18 @@ export function channelProblem({ models }: SenderDeps, { kind, target }: AlarmCh
 }
 
 export function createAlertSenders(deps: SenderDeps) {
-  const opened = new Map<string, Webhook>();
+  const decryptedWebhooks = new Map<string, Webhook>();
   async function webhookOf(token: string): Promise<Webhook> {
-    const webhook = opened.get(token) ?? (await openWebhook(deps, token));
-    opened.set(token, webhook);
+    const webhook = decryptedWebhooks.get(token) ?? (await openWebhook(deps, token));
+    decryptedWebhooks.set(token, webhook);
     return webhook;
   }
   return {
     /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
     async prepare(channels: readonly AlarmChannel[]): Promise<void> {
       const tokens = channels.flatMap(({ sealed }) => sealed ?? []);
-      for (const token of opened.keys()) if (!tokens.includes(token)) opened.delete(token);
+      for (const token of decryptedWebhooks.keys())
+        if (!tokens.includes(token)) decryptedWebhooks.delete(token);
       await Promise.allSettled(tokens.map(webhookOf));
     },
     async send({ kind, target, sealed }: AlarmChannel, messages: readonly AlertMessage[]): Promise<void> {
@@ -71,21 +72,21 @@ async function post(
   const body = Buffer.from(JSON.stringify({ text: linesOf(alarms).join('\n').trimEnd(), alarms }));
   const timestamp = String(Math.floor(nowMs() / 1000));
   // A retry keeps its ID. A reminder repeats the previous body but needs a new ID.
-  const once = alarms.some(({ event }) => event === 'reminder') ? timestamp : '';
-  const id = `msg_${createHash('sha256').update(body).update(once).digest('hex').slice(0, 32)}`;
+  const idSalt = alarms.some(({ event }) => event === 'reminder') ? timestamp : '';
+  const id = `msg_${createHash('sha256').update(body).update(idSalt).digest('hex').slice(0, 32)}`;
   const headers = {
     'content-type': 'application/json',
     'webhook-id': id,
     'webhook-timestamp': timestamp,
     ...(secret !== null && { 'webhook-signature': signature(secret, `${id}.${timestamp}.`, body) }),
   };
-  const end = await fetch.post({ url, body, headers, trust, ...WEBHOOK_LIMITS });
-  if (end.kind === 'ok') return;
-  if (isUnknownCa(end.code))
-    throw new Error(`${end.detail}; if it is from your own CA, name that CA (--trust)`);
+  const result = await fetch.post({ url, body, headers, trust, ...WEBHOOK_LIMITS });
+  if (result.kind === 'ok') return;
+  if (isUnknownCa(result.code))
+    throw new Error(`${result.detail}; if it is from your own CA, name that CA (--trust)`);
   const hint =
-    end.kind === 'refused' ? '; a server on a private network must be listed in fetch.allowPrivate' : '';
-  throw new Error(`${end.detail}${hint}`);
+    result.kind === 'refused' ? '; a server on a private network must be listed in fetch.allowPrivate' : '';
+  throw new Error(`${result.detail}${hint}`);
 }
 
 function signature(secret: string, before: string, body: Buffer): string {
@@ -102,9 +103,9 @@ async function toSyslog(
 ): Promise<void> {
   const address = syslogAddress(target);
   if (address === null) throw new Error(`${target} is not a valid syslog address`);
-  const link = await openSyslog(address, settings);
+  const connection = await openSyslog(address, settings);
   try {
-    await link.send(
+    await connection.send(
       messages.map((message) => ({
         severity: SYSLOG_SEVERITIES[['ended', 'test'].includes(message.event) ? 'calm' : message.severity],
         atMs: nowMs(),
@@ -112,8 +113,8 @@ async function toSyslog(
         text: JSON.stringify(message),
       })),
     );
-    await link.end();
+    await connection.end();
   } finally {
-    link.destroy();
+    connection.destroy();
   }
 }

@@ -11,7 +11,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 
 const HISTORY_KEPT_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
 
-const ENDED_KEPT = 500; // The admin UI loads the whole history at once.
+const RESOLVED_RECORDS_MAX = 500; // The admin UI loads the whole history at once.
 
 const severity = z.enum(['red', 'amber']);
 const recordSchema = z.object({
@@ -62,10 +62,10 @@ export const keyOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
 
 /** These hide other alerts, whose absence must not be taken for a resolution. */
-const BLINDING = ['log-unreachable', 'alarms-unknown'];
+const MASKING_CODES = ['log-unreachable', 'alarms-unknown'];
 
 /** In order of severity. A gateway reports only the most severe of these, so one that a later entry replaces is not resolved. */
-const WORSENING: readonly string[] = [
+const ESCALATION_ORDER: readonly string[] = [
   'witness-gone',
   'gateway-gone',
   'one-copy',
@@ -79,8 +79,8 @@ const WORSENING: readonly string[] = [
 ] satisfies AlertCode[];
 
 function isHidden({ code }: Pick<Alert, 'code'>, by: readonly Alert[]): boolean {
-  const rank = WORSENING.indexOf(code);
-  return rank >= 0 && by.some((other) => WORSENING.indexOf(other.code) > rank);
+  const rank = ESCALATION_ORDER.indexOf(code);
+  return rank >= 0 && by.some((other) => ESCALATION_ORDER.indexOf(other.code) > rank);
 }
 
 /** Applies the currently active alerts. Returns the records that were raised or resolved. */
@@ -91,26 +91,26 @@ export function observe(
   timing: Timing,
 ): AlertRecord[] {
   const { seenSince, goneSince } = state;
-  const now = new Map<string, Alert>();
-  for (const alarm of alerts) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The most severe comes first.
-  const isBlind = alerts.some(({ code }) => BLINDING.includes(code));
+  const active = new Map<string, Alert>();
+  for (const alarm of alerts) if (!active.has(keyOf(alarm))) active.set(keyOf(alarm), alarm); // The most severe comes first.
+  const isMasked = alerts.some(({ code }) => MASKING_CODES.includes(code));
   const changed: AlertRecord[] = [];
-  for (const key of seenSince.keys()) if (!now.has(key)) seenSince.delete(key);
+  for (const key of seenSince.keys()) if (!active.has(key)) seenSince.delete(key);
   for (const record of state.records.filter(({ endedAtMs }) => endedAtMs === null)) {
     const key = keyOf(record.alarm);
-    const seen = now.get(key);
-    now.delete(key);
+    const seen = active.get(key);
+    active.delete(key);
     record.alarm = seen ?? record.alarm;
-    const goneMs = goneSince.get(key) ?? nowMs;
-    if (seen || isBlind || isHidden(record.alarm, alerts)) goneSince.delete(key);
-    else if (nowMs - goneMs < timing.endAfterMs) goneSince.set(key, goneMs);
+    const absentSinceMs = goneSince.get(key) ?? nowMs;
+    if (seen || isMasked || isHidden(record.alarm, alerts)) goneSince.delete(key);
+    else if (nowMs - absentSinceMs < timing.endAfterMs) goneSince.set(key, absentSinceMs);
     else {
       goneSince.delete(key);
-      record.endedAtMs = goneMs;
+      record.endedAtMs = absentSinceMs;
       changed.push(record);
     }
   }
-  for (const [key, alarm] of now) {
+  for (const [key, alarm] of active) {
     const sinceMs = seenSince.get(key) ?? nowMs;
     seenSince.set(key, sinceMs);
     if (!alarm.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
@@ -123,15 +123,15 @@ export function observe(
   const ended = state.records.filter(
     ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
   );
-  const kept = new Set(ended.slice(-ENDED_KEPT));
-  state.records = state.records.filter((record) => record.endedAtMs === null || kept.has(record));
+  const retained = new Set(ended.slice(-RESOLVED_RECORDS_MAX));
+  state.records = state.records.filter((record) => record.endedAtMs === null || retained.has(record));
   return changed;
 }
 
 /** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
 export function dueNotices(
   state: AlertState,
-  { name, least }: Pick<AlarmChannel, 'name' | 'least'>,
+  { name, least: minSeverity }: Pick<AlarmChannel, 'name' | 'least'>,
   nowMs: number,
   { remindAfterMs }: Timing,
 ): AlertNotice[] {
@@ -139,11 +139,11 @@ export function dueNotices(
     const { alarm, endedAtMs } = record;
     const last = Object.hasOwn(notifiedOf(record), name) ? notifiedOf(record)[name] : undefined;
     if (endedAtMs !== null) return last === undefined ? [] : [{ event: 'ended', record }];
-    if (least === 'red' && alarm.severity !== 'red') return [];
+    if (minSeverity === 'red' && alarm.severity !== 'red') return [];
     if (!last || (last.severity === 'amber' && alarm.severity === 'red'))
       return [{ event: 'raised', record }];
-    const isTime = remindAfterMs > 0 && nowMs - last.atMs >= remindAfterMs;
-    return isTime && !state.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
+    const isReminderDue = remindAfterMs > 0 && nowMs - last.atMs >= remindAfterMs;
+    return isReminderDue && !state.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
   });
 }
 

@@ -3,7 +3,7 @@
  * process's memory, and are formatted here because the library cannot be given a precomputed histogram.
  */
 import { type FlowTotals, TRANSIT_BOUNDS_SECONDS } from '#node/admin/features/mail/messages/flow-tally.ts';
-import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
 
 interface Counter {
   readonly name: string;
@@ -36,7 +36,7 @@ const COUNTERS: readonly Counter[] = [
     word: 'decided',
     labels: ['direction', 'protection', 'outcome'],
     usual: ['outgoing', 'incoming'].flatMap((direction) => [
-      ...LEFT_AS.map((protection) => `decided ${direction} ${protection} passed`),
+      ...PROTECTION_KINDS.map((protection) => `decided ${direction} ${protection} passed`),
       ...['held', 'returned'].map((outcome) => `decided ${direction} none ${outcome}`),
     ]),
   },
@@ -50,8 +50,11 @@ const COUNTERS: readonly Counter[] = [
 ];
 
 export function flowMetrics({ totals, transit }: FlowTotals): string {
-  const counters = COUNTERS.flatMap(({ name, help, word, labels, usual }) => {
-    const keys = new Set([...usual, ...Object.keys(totals).filter((key) => key.split(' ')[0] === word)]);
+  const counters = COUNTERS.flatMap(({ name, help, word: keyPrefix, labels, usual: initialKeys }) => {
+    const keys = new Set([
+      ...initialKeys,
+      ...Object.keys(totals).filter((key) => key.split(' ')[0] === keyPrefix),
+    ]);
     const samples = [...keys].map((key) => {
       const pairs = labels.map((label, index) => `${label}="${key.split(' ')[index + 1]}"`);
       return `${name}${pairs.length > 0 ? `{${pairs}}` : ''} ${totals[key] ?? 0}`;

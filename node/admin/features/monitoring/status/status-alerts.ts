@@ -25,7 +25,8 @@ const CLUSTER_SEVERITY: Readonly<Record<ClusterAlert, Alert['severity']>> = {
   superseded: 'red',
 };
 
-const isAlert = (word: ClusterCondition): word is ClusterAlert => Object.hasOwn(CLUSTER_SEVERITY, word);
+const isAlert = (condition: ClusterCondition): condition is ClusterAlert =>
+  Object.hasOwn(CLUSTER_SEVERITY, condition);
 
 /** Critical ones first. */
 export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {

@@ -117,11 +117,11 @@ export function statusService(
   };
 
   async function faultOf(name: ProcessName, quietly: boolean): Promise<string> {
-    const runs =
+    const isRunning =
       quietly && LISTENING_PROCESSES.includes(name)
         ? isLocked(layout.root, name)
         : await isUp(name, settings, layout);
-    if (!runs) return 'does not answer';
+    if (!isRunning) return 'does not answer';
     return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
 
@@ -182,8 +182,8 @@ function spoolIsBroken(layout: Layout): boolean {
   }
 }
 
-function countOf(folder: string, ending: string): number {
-  return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(ending)).length : 0;
+function countOf(folder: string, suffix: string): number {
+  return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(suffix)).length : 0;
 }
 
 /** Counts only requests whose action still requires approval. */

@@ -91,12 +91,12 @@ export type PdfService = ReturnType<typeof pdfService>;
 
 export function pdfService(deps: ServiceDeps) {
   const { pdf } = deps.models;
-  const namesOf = ({ sender, recipient }: PairAddresses): PairAddresses => ({
+  const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
     sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
     recipient: addressKey(addressOf(recipient)),
   });
-  const requirePair = (names: PairAddresses): PairAddresses => {
-    const { sender, recipient } = namesOf(names);
+  const requirePair = (addresses: PairAddresses): PairAddresses => {
+    const { sender, recipient } = normalisePair(addresses);
     if (pdf.pair(sender, recipient).version > 0) return { sender, recipient };
     throw new AdminRefusal('unknown', 'There is no password for this pair.');
   };
@@ -108,35 +108,35 @@ export function pdfService(deps: ServiceDeps) {
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
       return paginate(found, request);
     },
-    async pair(names: PairAddresses): Promise<PdfPairDetail | null> {
-      const { sender, recipient } = namesOf(names);
+    async pair(addresses: PairAddresses): Promise<PdfPairDetail | null> {
+      const { sender, recipient } = normalisePair(addresses);
       const pair = allPairs(deps).find((p) => p.sender === sender && p.recipient === recipient);
       return pair ? detailOf(deps, pair) : null;
     },
     /** Reveals the password after recording the access and its reason. */
     async show(
-      { number, ...names }: PairAddresses & { number: number },
+      { number, ...addresses }: PairAddresses & { number: number },
       by: Actor,
     ): Promise<{ readonly password: string }> {
-      const { sender, recipient } = requirePair(names);
+      const { sender, recipient } = requirePair(addresses);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number } as const;
       const { version: shownVersion } = await perform(deps, pdfPairDecider, stream, command, by);
       return { password: await deps.keys.showPdfPassword({ stream, shownVersion }).catch(throwRefusal) };
     },
     /** The next PDF creates a new password. */
-    async reset(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = requirePair(names);
+    async reset(addresses: PairAddresses, by: Actor) {
+      const { sender, recipient } = requirePair(addresses);
       const command = { type: 'VoidPdfPassword', by: 'operator' } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     /** Sends the password to the sender again. */
-    async resendNotice(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = requirePair(names);
+    async resendNotice(addresses: PairAddresses, by: Actor) {
+      const { sender, recipient } = requirePair(addresses);
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), { type: 'AskPdfNotice' }, by);
     },
-    async unlock(names: PairAddresses, by: Actor) {
-      const { sender, recipient } = requirePair(names);
+    async unlock(addresses: PairAddresses, by: Actor) {
+      const { sender, recipient } = requirePair(addresses);
       const command = { type: 'UnlockPdfAccount' } as const;
       await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },

@@ -93,12 +93,12 @@ export async function messageStatistics(
   for (let page = 0; page < PAGES_MAX; page++) {
     const { rows, next } = await traces.search({ ...request, before });
     for (const { atMs, mailboxes = [] } of rows) {
-      for (const marks of mailboxes) {
+      for (const mailboxEvents of mailboxes) {
         // A reply implies that the message was read, even if no server reported that.
-        const read = marks.find(({ act }) => act === 'read' || act === 'answered');
+        const read = mailboxEvents.find(({ act }) => act === 'read' || act === 'answered');
         statistics.letters += 1;
         if (read && read.atMs - atMs <= DAY_MS) statistics.readWithinDay += 1;
-        if (marks.some(({ act }) => act === 'answered')) statistics.answered += 1;
+        if (mailboxEvents.some(({ act }) => act === 'answered')) statistics.answered += 1;
       }
     }
     if (next === null) break;
@@ -122,8 +122,12 @@ export type WebmailService = ReturnType<typeof webmailService>;
 
 export function webmailService(deps: WebmailDeps) {
   const { models, keys, layout, traces, settings } = deps;
-  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
-  const send = async (name: string, command: Undated<WebmailServerCommand>, by: Actor): Promise<void> => {
+  const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
+  const runCommand = async (
+    name: string,
+    command: Undated<WebmailServerCommand>,
+    by: Actor,
+  ): Promise<void> => {
     await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
   };
   const { webmail, pdf } = models;
@@ -171,24 +175,24 @@ export function webmailService(deps: WebmailDeps) {
       const { servers, refusedPosts } = readWebmailState(deps.layout);
       // Every server holds every mailbox, so the highest count is the most accurate.
       const counts = servers.flatMap((server) => server.counts ?? []);
-      const most = (values: readonly number[]): number | null =>
+      const maxOrNull = (values: readonly number[]): number | null =>
         values.length === 0 ? null : Math.max(...values);
       return {
         ...(await messageStatistics(deps.traces, Date.now())),
         byState,
-        items: most(counts.map(({ items }) => items)),
-        itemsBytes: most(counts.map(({ itemsBytes }) => itemsBytes)),
+        items: maxOrNull(counts.map(({ items }) => items)),
+        itemsBytes: maxOrNull(counts.map(({ itemsBytes }) => itemsBytes)),
         refusedPosts,
       };
     },
     /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
     async recall({ spoolId, recipient }: { spoolId: string; recipient: string }, by: Actor) {
-      const wanted = addressKey(addressOf(recipient));
+      const recipientKey = addressKey(addressOf(recipient));
       const { mail } = await traces.get(spoolId);
-      const isWanted = (address: string): boolean => addressKey(address) === wanted;
+      const isRecipient = (address: string): boolean => addressKey(address) === recipientKey;
       const copy = mail?.decision?.recipients
         .flatMap((item) =>
-          isWanted(item.recipient) ? item.copies : item.copies.filter((c) => isWanted(c.deliverTo)),
+          isRecipient(item.recipient) ? item.copies : item.copies.filter((c) => isRecipient(c.deliverTo)),
         )
         .find(({ protection }) => protection === 'webmail');
       if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
@@ -218,12 +222,13 @@ export function webmailService(deps: WebmailDeps) {
       const { certificate, key } = await makeTlsIdentity(`gateways at ${name}`, by.atMs);
       const server = {
         ...{ host, port, fingerprint, certificate },
-        secret: await sealed(secret),
-        key: await sealed(key),
+        secret: await sealSecret(secret),
+        key: await sealSecret(key),
       };
-      await send(name, { type: 'AddWebmailServer', name, server }, by);
+      await runCommand(name, { type: 'AddWebmailServer', name, server }, by);
     },
-    removeServer: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveWebmailServer' }, by),
+    removeServer: ({ name }: { name: string }, by: Actor) =>
+      runCommand(name, { type: 'RemoveWebmailServer' }, by),
     policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
     async setPolicy({ policy }: { policy: WebmailPolicy }, by: Actor) {
       const command = { type: 'SetWebmailPolicy', policy } as const;

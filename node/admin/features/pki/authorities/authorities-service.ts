@@ -90,10 +90,10 @@ export interface AuthoritiesDeps extends ServiceDeps {
 export function undecidedMethods(deps: AuthoritiesDeps) {
   return {
     /** Most recently seen first. */
-    undecided: async (): Promise<readonly UndecidedAuthority[]> => (await undecidedIn(deps)).map(rowOf),
+    undecided: async (): Promise<readonly UndecidedAuthority[]> => (await listUndecided(deps)).map(rowOf),
     /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
-      const all = await undecidedIn(deps);
+      const all = await listUndecided(deps);
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
       const { item } = resolveShortId(id, candidates, 'No such CA is awaiting a trust decision.');
       const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
@@ -107,7 +107,7 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
 }
 
 /** Most recently seen first. */
-async function undecidedIn({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
+async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256 }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
@@ -183,7 +183,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
      */
     async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
       const ids = await deps.authority.createIssuing(purpose, by).catch((error: Error) => {
-        throw errorCode(error) === 'no-such-key' ? rootKeyAway() : toRefusal(error);
+        throw errorCode(error) === 'no-such-key' ? rootKeyOfflineError() : toRefusal(error);
       });
       await awaitReadModels(deps);
       return ids;
@@ -244,7 +244,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   };
 }
 
-const rootKeyAway = (): AdminRefusal =>
+const rootKeyOfflineError = (): AdminRefusal =>
   new AdminRefusal('not-allowed', "The root CA's private key is offline. Load it for an hour first.");
 
 async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {

@@ -48,7 +48,7 @@ export function issuanceService(deps: ServiceDeps) {
   const currentState = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
   const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
     [...peopleToReissue(models, scope, before, issuedAt)].length;
-  const send = async (
+  const runCommand = async (
     command: Undated<Parameters<typeof reissueDecider.decide>[0]>,
     by: Actor,
   ): Promise<void> => {
@@ -104,17 +104,17 @@ export function issuanceService(deps: ServiceDeps) {
       if (people === 0) throw refusal('nobody-to-do');
       const about = { scope: scopeLabel(scope), people: String(people) };
       await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
-        send({ type: 'BeginReissue', plan, people }, by),
+        runCommand({ type: 'BeginReissue', plan, people }, by),
       );
     },
-    pauseReissue: (by: Actor) => send({ type: 'PauseReissue', after: 'operator' }, by),
+    pauseReissue: (by: Actor) => runCommand({ type: 'PauseReissue', after: 'operator' }, by),
     resumeReissue: ({ perMinute }: { perMinute: number | null }, by: Actor) =>
-      send({ type: 'ResumeReissue', perMinute }, by),
+      runCommand({ type: 'ResumeReissue', perMinute }, by),
     /** Certificates already issued are kept; nothing further is revoked. */
     async cancelReissue(by: Actor) {
       const state = await currentState();
       const done = state.status === 'none' ? 0 : progressOf(state, countRemaining).done;
-      await send({ type: 'EndReissue', done, failed: [], cancelled: true }, by);
+      await runCommand({ type: 'EndReissue', done, failed: [], cancelled: true }, by);
     },
   };
 }

@@ -56,7 +56,7 @@ export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol'
 
 export type IssuerOutcome = Exclude<EnrolmentResult, { kind: 'not-possible' }>;
 
-const PROBLEMS_SHOWN_MAX = 20;
+const PROBLEMS_MAX = 20;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 interface Deps extends ServiceDeps {
@@ -183,8 +183,8 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
     issued: issuerRequests.filter(([, request]) => isValid(request)).length,
     waiting: issuerRequests.filter(([, { status }]) => status === 'waiting').length,
-    problems: problems.slice(0, PROBLEMS_SHOWN_MAX),
-    ...(problems.length > PROBLEMS_SHOWN_MAX && { moreProblems: problems.length - PROBLEMS_SHOWN_MAX }),
+    problems: problems.slice(0, PROBLEMS_MAX),
+    ...(problems.length > PROBLEMS_MAX && { moreProblems: problems.length - PROBLEMS_MAX }),
   };
 }
 

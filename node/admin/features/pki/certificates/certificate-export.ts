@@ -32,9 +32,9 @@ export async function exportMany(
   { search, kind }: { search: string; kind: 'own' | 'partner' },
   nowMs: number,
 ): Promise<ExportedFile> {
-  const wanted = search.toLowerCase().replace(/^@/, '');
+  const searchText = search.toLowerCase().replace(/^@/, '');
   const isSelected = (addresses: readonly string[]): boolean =>
-    addresses.some((address) => address.toLowerCase().includes(wanted));
+    addresses.some((address) => address.toLowerCase().includes(searchText));
   const certificates: Uint8Array[] = [];
   for (const known of models.certificates.all()) {
     const { facts, status, trust } = known;

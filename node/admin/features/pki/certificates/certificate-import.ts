@@ -101,12 +101,12 @@ function requireReadableEntry(entries: readonly ImportEntry[]): void {
   );
 }
 
-const certificatesOf = (opened: Opened): Uint8Array[] => [
+const certificatesOf = (opened: ParsedImport): Uint8Array[] => [
   ...opened.smime.flatMap((file) => file.certificates),
   ...opened.certificates,
 ];
 
-interface Opened {
+interface ParsedImport {
   readonly smime: OpenedFile[];
   readonly ownOpenPgp: OpenedOpenPgpKey[];
   readonly partnerKeys: (Uint8Array | StandaloneRevocation)[];
@@ -116,8 +116,8 @@ interface Opened {
 }
 
 /** Rejects with `wrong-password` if the password decrypts none of the private keys. */
-async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): Promise<Opened> {
-  const opened: Opened = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
+async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): Promise<ParsedImport> {
+  const opened: ParsedImport = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
   let passwordError: unknown = null;
   const attempt = async (name: string, open: () => Promise<void>): Promise<void> => {
     try {
@@ -178,7 +178,7 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
   return opened;
 }
 
-async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+async function importSmime(deps: ServiceDeps, opened: ParsedImport, by: Actor): Promise<ImportEntry[]> {
   const bundle = readCertificateBundle(certificatesOf(opened));
   const certificates = bundle.flatMap((entry) => (entry.ok ? [entry.certificate] : []));
   const entries: ImportEntry[] = opened.smime.flatMap((file) => file.refused);
@@ -206,7 +206,7 @@ async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promis
   return entries;
 }
 
-async function importOpenPgp(deps: ServiceDeps, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+async function importOpenPgp(deps: ServiceDeps, opened: ParsedImport, by: Actor): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
   const users = new Set<string>();
   for (const key of opened.ownOpenPgp) {

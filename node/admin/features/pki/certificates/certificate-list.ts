@@ -95,14 +95,14 @@ type Matcher = (name: string, addresses: readonly string[], fingerprint: string,
 /** Every keystroke searches all names, so this copies no strings and tests each issuer only once. */
 function buildMatcher(search: string): Matcher {
   if (search === '') return () => true;
-  const wanted = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+  const pattern = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
   const isHex = /^[0-9a-f]+$/i.test(search);
   const issuers = new Map<string, boolean>();
   return (name, addresses, fingerprint, issuer) => {
-    if (wanted.test(name) || addresses.some((address) => wanted.test(address))) return true;
-    if (isHex && wanted.test(fingerprint)) return true;
+    if (pattern.test(name) || addresses.some((address) => pattern.test(address))) return true;
+    if (isHex && pattern.test(fingerprint)) return true;
     if (issuer === undefined) return false;
-    const known = issuers.get(issuer) ?? wanted.test(issuer);
+    const known = issuers.get(issuer) ?? pattern.test(issuer);
     issuers.set(issuer, known);
     return known;
   };

@@ -7,7 +7,7 @@ import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { ownKeyNote } from './import-notes.ts';
-import { type Destination, newDestination, notInMailDomains, recordOwnKey } from './import-own-key.ts';
+import { newSealTarget, notInMailDomains, recordOwnKey, type SealTarget } from './import-own-key.ts';
 import { refusedKey } from './import-smime-keys.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
@@ -23,7 +23,7 @@ export async function openOpenPgpKey(
   { octets: secretKey }: OneKey,
   passphrase: string,
 ): Promise<OpenedOpenPgpKey> {
-  const { subject, eventRef } = newDestination();
+  const { subject, eventRef } = newSealTarget();
   return {
     secretKey,
     passphrase,
@@ -47,8 +47,8 @@ export async function importOwnOpenPgp(
     );
   }
   const internal = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const others = key.addresses.filter((address) => !internal.includes(address));
-  if (internal.length === 0) return refused(notInMailDomains(others));
+  const externalAddresses = key.addresses.filter((address) => !internal.includes(address));
+  if (internal.length === 0) return refused(notInMailDomains(externalAddresses));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
   const usage = usageOf(abilities);
   if (usage === null)
@@ -60,7 +60,7 @@ export async function importOwnOpenPgp(
     publicKey: made.publicKey,
     fingerprint: made.fingerprint,
     secretParts: made.secretParts,
-    seal: (destination: Destination) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
+    seal: (destination: SealTarget) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
   } as const;
   const users: string[] = [];
   const notes: string[] = [];
@@ -73,7 +73,8 @@ export async function importOwnOpenPgp(
   }
   if (users.length === 0) return refused(notes.join(' '));
   notes.push(ownKeyNote(abilities));
-  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: not in any of your mail domains.`);
+  if (externalAddresses.length > 0)
+    notes.push(`Not used for ${externalAddresses.join(', ')}: not in any of your mail domains.`);
   const entry: ImportEntry = {
     what: 'private-key',
     name,
@@ -84,10 +85,10 @@ export async function importOwnOpenPgp(
   return { entry, people: users };
 }
 
-const isElsewhere = (ability: Ability): boolean => !ability.can && ability.why === 'elsewhere';
+const lacksSecretKey = (ability: Ability): boolean => !ability.can && ability.why === 'elsewhere';
 
 /** What the included secret keys can be used for; null if they can neither sign nor decrypt. */
 function usageOf({ sign, encrypt }: KeyAbilities): 'sign' | 'encrypt' | 'both' | null {
-  if (isElsewhere(sign)) return isElsewhere(encrypt) ? null : 'encrypt';
-  return isElsewhere(encrypt) ? 'sign' : 'both';
+  if (lacksSecretKey(sign)) return lacksSecretKey(encrypt) ? null : 'encrypt';
+  return lacksSecretKey(encrypt) ? 'sign' : 'both';
 }

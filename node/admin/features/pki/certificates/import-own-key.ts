@@ -23,7 +23,7 @@ import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, stepOf } from '#node/storage/ledger/execute.ts';
 
-export interface Destination {
+export interface SealTarget {
   readonly subject: string;
   readonly eventRef: SecretEventRef;
 }
@@ -38,17 +38,17 @@ export interface OwnKeySource {
   /** For OpenPGP, the fingerprints of the keys and subkeys whose secret is in the file. */
   readonly secretParts?: readonly string[];
   /** Extracts the private key from the file and seals it for one event. */
-  seal(destination: Destination): Promise<{ readonly secret: SealedSecret }>;
+  seal(destination: SealTarget): Promise<{ readonly secret: SealedSecret }>;
 }
 
 /** `problem` says why nothing was recorded for an address. It is null if the key is recorded, now or earlier. */
-interface Recorded {
+interface RecordResult {
   readonly keyId: string | null;
   readonly isNew: boolean;
   readonly problem: string | null;
 }
 
-export function newDestination(): Destination & { readonly keyId: string } {
+export function newSealTarget(): SealTarget & { readonly keyId: string } {
   const keyId = randomUUID();
   const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
   return { keyId, subject: importSubject(keyId), eventRef };
@@ -59,8 +59,8 @@ export async function recordOwnKey(
   source: OwnKeySource,
   address: string,
   by: Actor,
-): Promise<Recorded> {
-  const problem = await ensurePerson(deps, address, by);
+): Promise<RecordResult> {
+  const problem = await ensureUser(deps, address, by);
   if (problem) return { keyId: null, isNew: false, problem };
   const publicKey = toBase64Url(source.publicKey);
   const known = deps.models.ownKeys
@@ -72,13 +72,13 @@ export async function recordOwnKey(
         : facts.fingerprint === source.fingerprint,
     );
   const active = known.find((key) => key.status === 'active');
-  const adds = active ? addedSecrets(source, active.facts) : 'all';
-  if (active && adds === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
-  if (adds === 'some') return { keyId: null, isNew: false, problem: INCOMPLETE };
+  const addedScope = active ? addedSecrets(source, active.facts) : 'all';
+  if (active && addedScope === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
+  if (addedScope === 'some') return { keyId: null, isNew: false, problem: INCOMPLETE };
   if (!active && known.some((key) => key.status === 'revoked')) {
     return { keyId: null, isNew: false, problem: refusal('revoked').message };
   }
-  const { keyId, ...destination } = newDestination();
+  const { keyId, ...destination } = newSealTarget();
   const { technology, usage, origin, fingerprint } = source;
   const { secret } = await source.seal(destination);
   const command: KeyCommand = {
@@ -98,8 +98,8 @@ export async function recordOwnKey(
   if (done.kind === 'refused') throw refusal(done.refusal);
   if (active) {
     const retire = { type: 'RetireKey', at: by.atMs } as const;
-    const own = stepOf(meta, 'retire');
-    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, own);
+    const retireMeta = stepOf(meta, 'retire');
+    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, retireMeta);
   }
   return { keyId, isNew: true, problem: null };
 }
@@ -110,14 +110,14 @@ const INCOMPLETE =
 /** What a file adds to a known OpenPGP key, whose owner may have added a subkey since. */
 function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts): 'none' | 'some' | 'all' {
   if (secretParts.length === 0) return 'none';
-  const present = fingerprintsOf(fromBase64Url(known.publicKey));
-  const isMore = usage === 'both' && known.usage !== 'both';
-  if (!isMore && secretParts.every((part) => present.includes(part))) return 'none';
-  return present.every((part) => secretParts.includes(part)) ? 'all' : 'some';
+  const knownFingerprints = fingerprintsOf(fromBase64Url(known.publicKey));
+  const addsUsage = usage === 'both' && known.usage !== 'both';
+  if (!addsUsage && secretParts.every((part) => knownFingerprints.includes(part))) return 'none';
+  return knownFingerprints.every((part) => secretParts.includes(part)) ? 'all' : 'some';
 }
 
 /** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */
-async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
+async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
   const domain = deps.models.people.domainOf(address);
   if (!domain) return notInMailDomains([address]);
   const key = addressKey(address);

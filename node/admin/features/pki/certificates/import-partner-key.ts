@@ -23,7 +23,7 @@ export async function importPartnerKey(
   const key = await keyToImport(deps, input, by.atMs);
   if (!('fingerprint' in key)) return key;
   const base = entryOf(key);
-  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', note: OUR_OWN };
+  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', note: OWN_KEY_NOTE };
   const command = {
     type: 'ImportPartnerKey' as const,
     fingerprint: key.fingerprint,
@@ -60,7 +60,7 @@ export async function previewPartnerKey(
 ): Promise<ImportEntry> {
   const key = await keyToImport(deps, input, atMs);
   if (!('fingerprint' in key)) return key;
-  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', note: OUR_OWN };
+  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', note: OWN_KEY_NOTE };
   const known = deps.models.partnerKeys.get(key.fingerprint);
   if (known && known.status !== 'revoked' && key.status === 'revoked')
     return {
@@ -72,7 +72,7 @@ export async function previewPartnerKey(
   return { ...entryOf(key), outcome, note: await noteOn(key, atMs) };
 }
 
-const OUR_OWN = 'It is the public part of one of your own keys.';
+const OWN_KEY_NOTE = 'It is the public part of one of your own keys.';
 
 const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
   models.ownKeys.ofFingerprint(fingerprint) !== null;

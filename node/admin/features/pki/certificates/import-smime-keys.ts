@@ -8,7 +8,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { formatDate } from './import-notes.ts';
-import { newDestination, notInMailDomains, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
+import { newSealTarget, notInMailDomains, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
 export interface SmimeKey {
@@ -51,7 +51,7 @@ export async function openPrivateKey(
 ): Promise<OpenedFile> {
   const seal: OwnKeySource['seal'] = ({ subject, eventRef }) =>
     keys.importPrivateKey({ pkcs8, password, subject, eventRef });
-  const { subject, eventRef } = newDestination();
+  const { subject, eventRef } = newSealTarget();
   const { publicKey } = await keys.importPrivateKey({ pkcs8, password, subject, eventRef });
   return {
     keys: [{ name: 'private key', source: { origin: 'pkcs8', publicKey, seal } }],
@@ -80,8 +80,10 @@ export async function importSmimeKey(
   const known = deps.models.certificates
     .ofKey(publicKeySha256)
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
-  const own = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
-  const facts = own.map((certificate) => factsOfCertificate(certificate, null));
+  const matchingCertificates = [...certificates, ...known].filter(
+    (c) => c.publicKeySha256 === publicKeySha256,
+  );
+  const facts = matchingCertificates.map((certificate) => factsOfCertificate(certificate, null));
   const rejected = (label: string, note: string): ImportedSmimeKey => ({
     entry: refusedKey(label, note),
     publicKeySha256,
@@ -95,8 +97,8 @@ export async function importSmimeKey(
   if (addresses.length === 0)
     return rejected(name, 'No certificate with an email address matches the private key.');
   const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const others = addresses.filter((address) => !internal.includes(address));
-  if (internal.length === 0) return rejected(addresses.join(', '), notInMailDomains(others));
+  const externalAddresses = addresses.filter((address) => !internal.includes(address));
+  if (internal.length === 0) return rejected(addresses.join(', '), notInMailDomains(externalAddresses));
   const usages = new Set(facts.flatMap((f) => f.usages));
   const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
   const people: string[] = [];
@@ -122,7 +124,8 @@ export async function importSmimeKey(
     );
   } else if (usage === 'encrypt')
     notes.push('It is used only for decryption; another certificate is used for signing.');
-  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: not in any of your mail domains.`);
+  if (externalAddresses.length > 0)
+    notes.push(`Not used for ${externalAddresses.join(', ')}: not in any of your mail domains.`);
   const outcome = isNew ? 'imported' : 'already-known';
   const entry = {
     what: 'private-key',

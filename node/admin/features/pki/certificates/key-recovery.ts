@@ -143,24 +143,24 @@ export async function recoverKeys(
 ): Promise<ExportedFile> {
   const address = addressOf(request.address);
   const all = await recoverableKeys(deps, address);
-  const chosen = all.filter(({ row }) => request.keyIds.includes(row.keyId));
-  if (chosen.length === 0 || chosen.length < new Set(request.keyIds).size)
+  const selectedKeys = all.filter(({ row }) => request.keyIds.includes(row.keyId));
+  if (selectedKeys.length === 0 || selectedKeys.length < new Set(request.keyIds).size)
     throw new AdminRefusal('unknown', `Some of these keys were never decryption keys for ${address}.`);
-  const hsmKey = chosen.find(({ row }) => staysInHsm(deps.models, row.keyId));
+  const hsmKey = selectedKeys.find(({ row }) => staysInHsm(deps.models, row.keyId));
   if (hsmKey)
     throw new AdminRefusal(
       'not-exportable',
       `The key of ${hsmKey.row.id} is stored in the HSM and cannot be exported.`,
     );
-  const keyIds = chosen.map(({ row }) => row.keyId).sort();
-  const about = { owner: address, key: chosen.map(({ row }) => row.id).join(', ') };
+  const keyIds = selectedKeys.map(({ row }) => row.keyId).sort();
+  const about = { owner: address, key: selectedKeys.map(({ row }) => row.id).join(', ') };
   const action = { act: 'export-private-key', about, exactly: { keyIds } } as const;
   const password = await passwordFor(deps, action, request.password, by);
   return withApproval(deps, action, by, async () => {
     try {
-      for (const { key, certificates } of chosen) await record(deps, key.facts.keyId, certificates, by);
+      for (const { key, certificates } of selectedKeys) await record(deps, key.facts.keyId, certificates, by);
       await awaitReadModels(deps);
-      return await fileOf(await filesOf(deps, chosen, password, address), address);
+      return await fileOf(await filesOf(deps, selectedKeys, password, address), address);
     } catch (error) {
       throw toRefusal(error as Error);
     }
@@ -180,13 +180,13 @@ async function record(
 
 async function filesOf(
   { keys, models }: ServiceDeps,
-  chosen: readonly FoundKey[],
+  selectedKeys: readonly FoundKey[],
   password: string,
   address: string,
 ): Promise<NamedFile[]> {
   const files: NamedFile[] = [];
   const name = exportName([address], '');
-  const smime = chosen.filter(({ certificates }) => certificates.length > 0);
+  const smime = selectedKeys.filter(({ certificates }) => certificates.length > 0);
   if (smime.length > 0) {
     const issuers = smime.flatMap(({ certificates }) =>
       certificates.flatMap(({ facts }) => issuersAbove(models, readCertificate(fromBase64Url(facts.der)))),
@@ -202,15 +202,15 @@ async function filesOf(
     });
     files.push({ name: `${name}.p12`, bytes });
   }
-  const rings: Uint8Array[] = [];
-  for (const { key, certificates } of chosen) {
+  const keyrings: Uint8Array[] = [];
+  for (const { key, certificates } of selectedKeys) {
     if (certificates.length > 0) continue;
     const { keyId } = key.facts;
     const publicKey = Buffer.from(key.facts.publicKey, 'base64url');
-    rings.push(await keys.exportOpenPgp({ keyId, publicKey, passphrase: password }));
+    keyrings.push(await keys.exportOpenPgp({ keyId, publicKey, passphrase: password }));
   }
-  if (rings.length > 0) {
-    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(rings), true);
+  if (keyrings.length > 0) {
+    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(keyrings), true);
     files.push({ name: `${name}.secret.asc`, bytes });
   }
   return files;

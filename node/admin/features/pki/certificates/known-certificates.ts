@@ -13,10 +13,10 @@ import type { ReadModels } from '#projections/read-models.ts';
 export const fingerprintIn = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 export function ownAuthorities(models: ReadModels): KnownCertificate[] {
-  const others = [...models.authorities.authorities()].filter(
+  const rootAuthorities = [...models.authorities.authorities()].filter(
     ({ facts }) => !models.certificates.get(facts.sha256), // An issuing CA has its own certificate stream.
   );
-  return others.map(({ facts }) => ({
+  return rootAuthorities.map(({ facts }) => ({
     status: 'known',
     facts: factsOfCertificate(readCertificate(fromBase64Url(facts.der)), facts.keyId),
     origin: 'own-ca',
@@ -40,8 +40,8 @@ export function isTrustedAuthority(
   models: ReadModels,
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
-  const above = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
-  for (const item of [authority, ...above.map(({ sha256 }) => findCertificate(models, sha256))]) {
+  const issuers = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
+  for (const item of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
     if (item === null) return true; // A trust anchor without its own record.
     if (item.status === 'revoked' || item.trust === 'distrusted') return false;
     if (item.trust === 'trusted' || item.origin === 'own-ca') return true;

@@ -38,30 +38,30 @@ export function abilitiesOf(models: ReadModels, known: KnownCertificate): Partne
       announcedAtMs: partner.announced?.signedAt ?? null,
       profile: partner.profile?.name ?? 'automatic',
       form: partner.form ?? {},
-      ...usedWith(known, inUse),
+      ...algorithmsFor(known, inUse),
     };
   });
 }
 
-function usedWith(
+function algorithmsFor(
   { facts }: KnownCertificate,
   capabilities: readonly AlgorithmIdentifier[] | null,
 ): { content: string; keyTransport: string; signature: 'ml-dsa' | 'pss' | 'pkcs1' } {
   const certificate = readCertificate(fromBase64Url(facts.der));
   const { algorithm, recipients } = chooseSending([{ certificate, capabilities }]);
   const type = certificate.publicKey?.asymmetricKeyType ?? '';
-  const withoutChoice = type.startsWith('ml-kem') ? 'ml-kem' : 'ecdh';
+  const nonRsaTransport = type.startsWith('ml-kem') ? 'ml-kem' : 'ecdh';
   return {
     content: contentCipherText(algorithm),
-    keyTransport: type === 'rsa' ? (recipients[0]?.transport ?? '') : withoutChoice,
+    keyTransport: type === 'rsa' ? (recipients[0]?.transport ?? '') : nonRsaTransport,
     signature: signatureKind(capabilities),
   };
 }
 
 const resolveChoice = <V extends string>(
-  wanted: V | 'rules' | undefined,
+  requested: V | 'rules' | undefined,
   before: V | undefined,
-): V | undefined => (wanted === 'rules' ? undefined : (wanted ?? before));
+): V | undefined => (requested === 'rules' ? undefined : (requested ?? before));
 
 export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, by: Actor): Promise<void> {
   const address = targetOf(request.address);

@@ -47,12 +47,12 @@ interface HsmKey {
   readonly resident: HsmKeyUris;
 }
 
-export type HandleSearch = ReturnType<typeof handleSearch>;
+export type HandleReconciler = ReturnType<typeof handleSearch>;
 
 type Outcome = 'kept' | keyof FoundHandles;
 
 export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
-  const missed = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
+  const backoffByKey = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
   let newestTriedMs = Number.NEGATIVE_INFINITY;
   let allTriedMs = nowMs();
 
@@ -69,25 +69,25 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
       const { uri } = result;
       if (uri !== known)
         await record(keyId, { type: 'AddKeyHandle', gateway, uri, at }, 'its security module has this key');
-      missed.delete(keyId);
+      backoffByKey.delete(keyId);
       return uri === known ? 'kept' : 'added';
     }
     if (known !== undefined && result.kind === 'unproved') return 'kept';
-    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
-    missed.set(keyId, { atMs: at, waitMs });
+    const waitMs = Math.min(2 * (backoffByKey.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
+    backoffByKey.set(keyId, { atMs: at, waitMs });
     if (known === undefined) return 'lacking';
     await record(keyId, { type: 'WithdrawKeyHandle', gateway, at }, 'it no longer has a token with this key');
     return 'withdrawn';
   }
 
   function isDue({ keyId, resident }: HsmKey): boolean {
-    const last = missed.get(keyId);
+    const last = backoffByKey.get(keyId);
     const waitMsMax = Object.keys(resident).length === 0 ? UNREACHABLE_RETRY_MS_MAX : RETRY_MS_MAX;
     return !last || nowMs() >= last.atMs + Math.min(last.waitMs, waitMsMax);
   }
 
   /** Records nothing. The newest handle is reconciled last, so that an interrupted round starts over. */
-  async function isInDoubt(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
+  async function needsFullCheck(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
     if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
     newestTriedMs = nowMs();
     if (nowMs() >= allTriedMs + RETRY_MS_MAX) return true;
@@ -106,7 +106,7 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
       for (const { facts } of models.ownKeys.all())
         if (facts.resident) all.push({ keyId: facts.keyId, resident: facts.resident });
       const isOwn = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
-      const checksOwn = which !== 'due' || (await isInDoubt(all.findLast(isOwn), node));
+      const checksOwn = which !== 'due' || (await needsFullCheck(all.findLast(isOwn), node));
       const found = { added: 0, lacking: 0, withdrawn: 0 };
       const failures: unknown[] = [];
       let consecutiveFailures = 0;

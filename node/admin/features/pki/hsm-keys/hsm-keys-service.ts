@@ -59,8 +59,8 @@ export interface AlgorithmsInUse {
 
 /** Describes the first mechanism that the token lacks for the chosen keys, or returns null. */
 export function missingCapability(
-  lacks: HsmStatus['lacks'],
-  wanted: KeyResidence,
+  missingMechanisms: HsmStatus['lacks'],
+  storageChoice: KeyResidence,
   { authorities, people }: AlgorithmsInUse,
 ): string | null {
   const changeKeyType =
@@ -73,8 +73,9 @@ export function missingCapability(
     { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: keepInLog },
   ] as const;
   for (const { kind, uses, advice } of needs) {
-    const lack = wanted[kind] && lacks.find(({ use }) => uses.some((item) => item === use));
-    if (lack) return `The HSM lacks ${lack.mechanism}, which keys for ${kind} need. ${advice}`;
+    const missing =
+      storageChoice[kind] && missingMechanisms.find(({ use }) => uses.some((item) => item === use));
+    if (missing) return `The HSM lacks ${missing.mechanism}, which keys for ${kind} need. ${advice}`;
   }
   return null;
 }
@@ -107,13 +108,13 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       return found;
     },
     /** Existing keys are not moved. */
-    async choose(wanted: KeyResidence, by: Actor) {
-      const { authorities, signing, decryption, dkim } = wanted;
+    async choose(storageChoice: KeyResidence, by: Actor) {
+      const { authorities, signing, decryption, dkim } = storageChoice;
       const wantsAny = authorities || signing || decryption || dkim;
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);
-      const lack = wantsAny && hasHsm ? await findMissingCapability(deps, wanted) : null;
-      if (lack !== null) throw new AdminRefusal('not-allowed', lack);
+      const missing = wantsAny && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
+      if (missing !== null) throw new AdminRefusal('not-allowed', missing);
       const command = { type: 'ChooseKeyResidence', authorities, signing, decryption, dkim } as const;
       await perform(deps, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
     },
@@ -121,7 +122,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
 }
 
 /** A token that does not respond is assumed to lack nothing. */
-async function findMissingCapability(deps: ServiceDeps, wanted: KeyResidence): Promise<string | null> {
+async function findMissingCapability(deps: ServiceDeps, storageChoice: KeyResidence): Promise<string | null> {
   const hsm = hsmConsole(deps.layout);
   const status = await hsm.status({}).catch(() => null);
   hsm.close();
@@ -131,7 +132,7 @@ async function findMissingCapability(deps: ServiceDeps, wanted: KeyResidence): P
   const domains = [...deps.models.people.domains()].map(({ domain }) => domain);
   for (const domain of domains.length > 0 ? domains : [ALL_DOMAINS])
     people.push((await profileFor(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
-  return missingCapability(status.lacks, wanted, {
+  return missingCapability(status.lacks, storageChoice, {
     authorities: [ca.issuingKey.type, ca.serversKey.type],
     people,
   });

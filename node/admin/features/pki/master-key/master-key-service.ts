@@ -67,7 +67,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
     async status(): Promise<MasterKeyStatus> {
       const [gateways, stored] = await Promise.all([gatewaysOf(deps), ledger.readStream(KEY_STORE_STREAM)]);
       const state = foldStream(keyStoreDecider, stored);
-      const started = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
+      const moveEvent = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
       const nameOf = (node: string): string => gateways.find((item) => item.node === node)?.name ?? node;
       const tokenOf = (node: string) => state.tokens.find((item) => item.node === node);
       const nodes = gateways.map(({ node }) => node);
@@ -77,8 +77,8 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
         move: state.move && {
           to: state.move.to,
           sinceMs: state.move.at,
-          by: started?.actor ?? '',
-          reason: started?.reason ?? '',
+          by: moveEvent?.actor ?? '',
+          reason: moveEvent?.reason ?? '',
           // `keys` does not respond without its token, but the rest of the status must still be shown.
           progress: past ? null : await keys.replacementProgress({}).catch(() => null),
           problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),

@@ -8,7 +8,7 @@ import { parseDecision } from '#domain/policy/decision-record.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
+import { DECISION_TIMES_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Change, EFFECTS } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
@@ -100,7 +100,7 @@ export function mergeTrials(
     recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
     sinceMs,
     changed,
-    groups: [...groups.values()].sort(byWeight).slice(0, GROUPS_MAX),
+    groups: [...groups.values()].sort(byImportance).slice(0, GROUPS_MAX),
     unknown: [...unknown].map(([request, recipients]) => ({ asked: request, recipients })),
   };
 }
@@ -108,11 +108,11 @@ export function mergeTrials(
 const newest = (examples: ComparedGroup['examples']): ComparedGroup['examples'] =>
   examples.toSorted((a, b) => b.atMs - a.atMs).slice(0, EXAMPLES_MAX);
 
-const byWeight = (a: ComparedGroup, b: ComparedGroup): number =>
+const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
   EFFECTS.indexOf(a.effect) - EFFECTS.indexOf(b.effect) || b.recipients - a.recipients;
 
-const FIND_MS = 10_000; // Only a few files are opened.
-const COMPARE_MS = 60_000;
+const FIND_TIMEOUT_MS = 10_000; // Only a few files are opened.
+const COMPARE_TIMEOUT_MS = 60_000;
 
 interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings'> {
   readonly queryGateways: QueryGateways;
@@ -162,7 +162,7 @@ export function decisionsService(deps: DecisionsDeps) {
       const sinceMs = deps.nowMs() - days * DAY_MS;
       const responses = await deps.queryGateways(
         { ask: 'try-draft', version, mailsMax, sinceMs },
-        COMPARE_MS,
+        COMPARE_TIMEOUT_MS,
       );
       const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
       return {
@@ -192,8 +192,8 @@ async function recordsOf(
 ): Promise<{ found: FoundRecord[]; silent: string[] }> {
   // A quarantined message is decided again on release.
   const acts = decision?.recipients.flatMap((recipient) => recipient.acts.map((act) => act.atMs)) ?? [];
-  const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...acts])].slice(0, MOMENTS_MAX);
-  const responses = await queryGateways({ ask: 'decisions', spoolId, aroundMs }, FIND_MS);
+  const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...acts])].slice(0, DECISION_TIMES_MAX);
+  const responses = await queryGateways({ ask: 'decisions', spoolId, aroundMs }, FIND_TIMEOUT_MS);
   const isAlone = responses.length === 1;
   const found = responses.flatMap(({ name, sources }) =>
     (sources ?? []).flatMap(({ records = [] }) =>
@@ -211,12 +211,12 @@ async function recordsOf(
 
 /** Assigns each recipient to their newest decision, as the trace does. */
 function latest(found: readonly FoundRecord[]): FoundRecord[] {
-  const taken = new Set<string>();
+  const assigned = new Set<string>();
   return found
     .toSorted((a, b) => b.atMs - a.atMs)
     .map((item) => {
-      const recipients = item.recipients.filter((recipient) => !taken.has(recipient));
-      for (const recipient of recipients) taken.add(recipient);
+      const recipients = item.recipients.filter((recipient) => !assigned.has(recipient));
+      for (const recipient of recipients) assigned.add(recipient);
       return { ...item, recipients };
     });
 }

@@ -33,12 +33,12 @@ export interface NoticePreviewRequest {
   readonly kind: NoticeKind;
 }
 
-const PARTNER = 'bob@partner.example';
-const SIGNED: Verdict = {
+const SAMPLE_RECIPIENT = 'bob@partner.example';
+const SAMPLE_VERDICT: Verdict = {
   ...NO_PROTECTION,
   encryption: 'opened',
   signature: 'valid',
-  signer: { name: 'Bob', addresses: [PARTNER], fingerprint: '', issuer: null, claimedAtMs: null },
+  signer: { name: 'Bob', addresses: [SAMPLE_RECIPIENT], fingerprint: '', issuer: null, claimedAtMs: null },
 };
 const NO_HEADER = parseHeader(new Uint8Array(0), 0);
 
@@ -48,20 +48,20 @@ export function noticePreview(
   nowMs: number,
 ): NoticeText {
   const own = template[language][kind];
-  const inside = domain === ALL_DOMAINS ? 'example.org' : domain;
-  const sender = `alice@${inside}`;
+  const internalDomain = domain === ALL_DOMAINS ? 'example.org' : domain;
+  const sender = `alice@${internalDomain}`;
   const about = PDF_LABELS[language].subject;
   switch (kind) {
     case 'acknowledge': {
       const recipients = [
-        { address: PARTNER, outcome: { kind: 'smime', isSigned: true } as const },
-        { address: `carol@${inside}`, outcome: { kind: 'inside' } as const },
+        { address: SAMPLE_RECIPIENT, outcome: { kind: 'smime', isSigned: true } as const },
+        { address: `carol@${internalDomain}`, outcome: { kind: 'inside' } as const },
       ];
       const writtenAt = formatDateTime(nowMs, language);
       return senderNotice({ language, subject: about, writtenAt, recipients, stated: null, own });
     }
     case 'alert': {
-      const recipients = [{ address: PARTNER, rule: '…' }];
+      const recipients = [{ address: SAMPLE_RECIPIENT, rule: '…' }];
       return alertText({
         language,
         sender,
@@ -77,11 +77,11 @@ export function noticePreview(
     case 'relayed': {
       const text = kind === 'returned' ? translations('failures.recipient-key-missing') : '…';
       const status = { returned: '5.7.3', failed: '5.1.1', delayed: '4.4.1', relayed: '2.0.0' }[kind];
-      const recipients = [{ address: PARTNER, text, status }];
+      const recipients = [{ address: SAMPLE_RECIPIENT, text, status }];
       return reportText({ kind: kind === 'returned' ? 'failed' : kind, language, about, recipients, own });
     }
     case 'body': {
-      const status = NO_HEADER ? statusReport(SIGNED, NO_HEADER, [], language) : '';
+      const status = NO_HEADER ? statusReport(SAMPLE_VERDICT, NO_HEADER, [], language) : '';
       return { subject: '', text: bodyNotice(status, language, own) };
     }
   }

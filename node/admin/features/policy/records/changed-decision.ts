@@ -20,7 +20,7 @@ export const EFFECTS = [
 export type Effect = (typeof EFFECTS)[number];
 
 /** Facts about other addresses that the rules mention. */
-type Others = readonly RecipientFacts[];
+type OtherRecipients = readonly RecipientFacts[];
 
 interface DecisionSummary extends PlanResult {
   /** Null if no rule matches. */
@@ -39,7 +39,7 @@ export function changeBetween(
   after: RecipientPlan,
   mail: MailFacts,
   recipient: RecipientFacts,
-  others: Others = [],
+  others: OtherRecipients = [],
 ): Change | null {
   const from = summaryOf(before);
   const to = summaryOf(after);
@@ -60,7 +60,7 @@ function effectOf(
   after: RecipientPlan,
   mail: MailFacts,
   recipient: RecipientFacts,
-  others: Others,
+  others: OtherRecipients,
   isSameResult: boolean,
 ): Effect {
   const leavesUnencrypted = (plan: RecipientPlan): boolean =>
@@ -69,19 +69,24 @@ function effectOf(
       ({ deliverTo, protection }) =>
         protection.encrypt === null && !isInside(deliverTo, mail, recipient, others),
     );
-  const ends = (kind: RecipientPlan['end']['kind']): boolean =>
+  const newlyEndsWith = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;
   if (leavesUnencrypted(after) && !leavesUnencrypted(before)) return 'in-clear';
-  if (ends('back-to-sender')) return 'back-to-sender';
-  if (ends('hold')) return 'held';
-  if (ends('deleted')) return 'deleted';
+  if (newlyEndsWith('back-to-sender')) return 'back-to-sender';
+  if (newlyEndsWith('hold')) return 'held';
+  if (newlyEndsWith('deleted')) return 'deleted';
   if (leavesUnencrypted(before) && !leavesUnencrypted(after)) return 'protected';
-  if (ends('delivered')) return 'delivered';
+  if (newlyEndsWith('delivered')) return 'delivered';
   return isSameResult ? 'details' : 'protection';
 }
 
 /** An unencrypted copy to an internal address, such as an archive, is not a leak. */
-function isInside(address: string, mail: MailFacts, recipient: RecipientFacts, others: Others): boolean {
+function isInside(
+  address: string,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  others: OtherRecipients,
+): boolean {
   const known = [recipient, ...others].find((item) => item.address === address);
   if (known) return known.isOurs;
   const internal = [mail.author, recipient.isOurs ? recipient.address : null];

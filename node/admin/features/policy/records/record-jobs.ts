@@ -15,7 +15,7 @@ import {
 import { type DraftTrial, draftEvaluator, type TriedMails } from './try-draft.ts';
 
 /** A record is written shortly after its decision, and a busy disk may delay both. */
-const AROUND_MS = 300_000;
+const TIME_TOLERANCE_MS = 300_000;
 
 export type ReadLayout = Pick<Layout, 'decisions' | 'keysDecisionsSocket'>;
 
@@ -68,7 +68,9 @@ async function find(
   const found: string[] = [];
   for (const [i, file] of files.entries()) {
     const endsMs = files[i + 1]?.beginsMs ?? Number.POSITIVE_INFINITY;
-    const isNear = aroundMs.some((ms) => file.beginsMs <= ms + AROUND_MS && endsMs >= ms - AROUND_MS);
+    const isNear = aroundMs.some(
+      (ms) => file.beginsMs <= ms + TIME_TOLERANCE_MS && endsMs >= ms - TIME_TOLERANCE_MS,
+    );
     if (!isNear) continue;
     for (const line of await linesOf(file))
       if (line.includes(spoolId) && parseDecision(line).spoolId === spoolId) found.push(line);

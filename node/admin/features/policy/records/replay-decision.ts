@@ -65,8 +65,8 @@ export function replayDecision(
     const original = plans[index];
     const ruleBook = ruleBooks[index];
     const ruleSet = compiled.get(ruleBook?.position ?? '');
-    const isOther = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
-    if (!recipient || !original || !ruleBook || !ruleSet || isOther) return [];
+    const usedOtherRuleSet = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
+    if (!recipient || !original || !ruleBook || !ruleSet || usedOtherRuleSet) return [];
     const [now] = decide(() => ruleSet, viewOfOne(view, recipient));
     const { rule, reasons } = now!;
     return {

@@ -91,28 +91,32 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
     const { spoolId, atMs, view, ruleBooks } = record;
     for (const [index, recipient] of view.recipients.entries()) {
       if (others.includes(ruleBooks[index]?.organisation ?? '')) continue;
-      const place = { atMs, spoolId, recipient: recipient.address };
+      const recipientRef = { atMs, spoolId, recipient: recipient.address };
       const key = `${spoolId} ${recipient.address}`;
       changed.delete(key);
       unknown.delete(key);
-      const own = viewOfOne(view, recipient);
+      const recipientView = viewOfOne(view, recipient);
       try {
         if (record.words < schema) throw new NotRecorded('*');
-        const before = planFor(current, viewFor(current, own));
-        const view = viewFor(drafted, own);
-        const named = referencedAddresses(drafted.compiled, view.mail, recipient, view.past, ['forward']);
-        const unrecorded = named.find((address) => !own.others?.some((item) => item.address === address));
+        const before = planFor(current, viewFor(current, recipientView));
+        const view = viewFor(drafted, recipientView);
+        const forwardTargets = referencedAddresses(drafted.compiled, view.mail, recipient, view.past, [
+          'forward',
+        ]);
+        const unrecorded = forwardTargets.find(
+          (address) => !recipientView.others?.some((item) => item.address === address),
+        );
         if (unrecorded !== undefined) throw new NotRecorded(unrecorded);
         const after = planFor(drafted, view);
-        const change = changeBetween(before, after, view.mail, recipient, own.others);
+        const change = changeBetween(before, after, view.mail, recipient, recipientView.others);
         if (!change) continue;
         const looksForKey =
           recipient.keySearch === undefined &&
           requiredKeys(drafted.compiled, view.mail, recipient, view.past).length > 0;
-        changed.set(key, { ...place, change: indexOf(change), looksForKey });
+        changed.set(key, { ...recipientRef, change: indexOf(change), looksForKey });
       } catch (error) {
         if (!(error instanceof NotRecorded)) throw error;
-        unknown.set(key, { ...place, asked: error.asked });
+        unknown.set(key, { ...recipientRef, asked: error.asked });
       }
     }
   }

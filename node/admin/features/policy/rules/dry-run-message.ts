@@ -66,7 +66,7 @@ function senderIn(header: Header): string | null {
   return addressesIn(header, ['return-path'])[0] ?? addressesIn(header, ['from'])[0] ?? null;
 }
 
-export interface Trial {
+export interface DryRunRequest {
   readonly mail: DryRunMail | DryRunFile;
   readonly tried: CandidateRuleSet;
   readonly hostname: string;
@@ -92,14 +92,14 @@ export type DryRunResult =
 
 /** `callMain` must not create or record anything. */
 export async function dryRunMessage(
-  { mail, tried, hostname, atMs }: Trial,
+  { mail, tried, hostname, atMs }: DryRunRequest,
   callMain: CallMain,
 ): Promise<DryRunResult> {
-  const arrived = 'bytes' in mail ? fileInput(mail) : composedInput(mail, hostname);
-  if (typeof arrived === 'string') return { kind: 'refused', reason: arrived };
-  const parsed = parseMail(asSpooled(arrived, mail, hostname, mail.receivedAtMs ?? atMs));
+  const input = 'bytes' in mail ? fileInput(mail) : composedInput(mail, hostname);
+  if (typeof input === 'string') return { kind: 'refused', reason: input };
+  const parsed = parseMail(asSpooled(input, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
-    return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: arrived.recipients };
+    return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
   const found = await classify(parsed.mail, dryRunRuleSets(tried, callMain), (addresses) =>
     callMain('people', { addresses }),
   );
@@ -163,9 +163,14 @@ const composedInput = (mail: DryRunMail, hostname: string): RawMessage => ({
 function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | string {
   const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
-  const wanted = recipients.length > 0 ? recipients : file.recipients;
-  if (wanted.length === 0) return 'The message has no recipients. Specify at least one to test with.';
-  return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: wanted };
+  const envelopeRecipients = recipients.length > 0 ? recipients : file.recipients;
+  if (envelopeRecipients.length === 0)
+    return 'The message has no recipients. Specify at least one to test with.';
+  return {
+    octets: file.octets,
+    sender: sender === '' ? file.sender : sender,
+    recipients: envelopeRecipients,
+  };
 }
 
 /** Prepends the header fields that `receive` adds. */
@@ -201,12 +206,12 @@ function asSpooled(
   const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEADER_BYTES_MAX)));
   const end = new HeaderEnd().find(head);
   const facts = readHeader(end === -1 ? head : head.subarray(0, end));
-  const made = makeFields(facts, hostname, spoolId, envelope, session);
-  const whole = joinOctets([octetsOf(made.bytes), bytes]);
-  const { messageIdMade } = made;
+  const addedFields = makeFields(facts, hostname, spoolId, envelope, session);
+  const message = joinOctets([octetsOf(addedFields.bytes), bytes]);
+  const { messageIdMade } = addedFields;
   return {
-    header: { v: 1, spoolId, envelope, session, sizeBytes: whole.sizeBytes, messageIdMade },
-    octets: whole,
+    header: { v: 1, spoolId, envelope, session, sizeBytes: message.sizeBytes, messageIdMade },
+    octets: message,
   };
 }
 

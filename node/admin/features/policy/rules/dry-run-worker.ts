@@ -1,5 +1,5 @@
 /** The worker thread for one dry run. It parses untrusted input and can be terminated. */
 import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
-import { dryRunMessage, type Trial } from './dry-run-message.ts';
+import { type DryRunRequest, dryRunMessage } from './dry-run-message.ts';
 
-serveJobs<Trial>((ask) => (trial) => dryRunMessage(trial, ask));
+serveJobs<DryRunRequest>((ask) => (trial) => dryRunMessage(trial, ask));

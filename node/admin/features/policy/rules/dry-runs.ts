@@ -7,7 +7,7 @@ import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CandidateRuleSet, DryRunResult, Trial } from './dry-run-message.ts';
+import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
 
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
@@ -16,8 +16,12 @@ const TIMEOUT_MS = 20_000; // Longer than any message takes; an operator is wait
 export type DryRuns = ReturnType<typeof dryRuns>;
 
 /** `onLookup` supplies facts, and must not create or record anything. */
-export function dryRuns(onLookup: PoolOptions<Trial>['answer'], hostname: string, nowMs: () => number) {
-  const pool = workerPool<Trial, DryRunResult>({
+export function dryRuns(
+  onLookup: PoolOptions<DryRunRequest>['answer'],
+  hostname: string,
+  nowMs: () => number,
+) {
+  const pool = workerPool<DryRunRequest, DryRunResult>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,

@@ -54,8 +54,8 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     const stream = streamAtVersion(organisation, version);
     const saved = policy.of(resolveOwner(organisation));
     // Pin the draft: one saved while the approval is being looked up is not the approved one.
-    const exact = { ...command, seen: saved.draft?.savedAtMs };
-    const run = () => perform(deps, ruleSetDecider, stream, exact, by);
+    const pinnedCommand = { ...command, seen: saved.draft?.savedAtMs };
+    const run = () => perform(deps, ruleSetDecider, stream, pinnedCommand, by);
     const about = approvalDetails(command, saved);
     if (about === null) await run();
     else {

@@ -1,23 +1,18 @@
 /** Runs this gateway's backups one at a time, on schedule or on request, and records each in the event log. */
 
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
+import { SECOND_MS } from '#domain/kernel/time-units.ts';
+import { awaitReadModels, perform, throwRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { backupDecider, backupStream, type BackupEnd } from '#domain/admin/backup/backup-run.ts';
+import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import { backupStatus } from './backup-status.ts';
+import { makeBackup } from './make-backup.ts';
 import { randomUUID } from 'node:crypto';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { rmSync } from 'node:fs';
 import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
-import { SECOND_MS } from '#domain/kernel/time-units.ts';
-import { backupName } from '#node/admin/backup/format/backup-name.ts';
-import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { backupStatus } from './backup-status.ts';
-import type { BackupProgress } from './backup-types.ts';
-import { makeBackup } from './make-backup.ts';
+import { type BackupProgress } from './backup-types.ts';
+import { type RestoreRecord } from '#node/admin/backup/restore-backup.ts';
 
 export class BackupRunner {
   progress: BackupProgress | null = null;
@@ -110,11 +105,11 @@ export class BackupRunner {
     for (const { name, end } of models.backups.of(settings.node)) if (!end) await this.#recordEnd(name);
     const { nextAtMs } = backupStatus(this.#deps, nowMs());
     if (isIdle() && nextAtMs !== null && nextAtMs <= nowMs())
-      await this.start(this.#system('scheduled backup'));
+      await this.start(this.#systemActor('scheduled backup'));
   }
 
   async #recordEnd(name: string): Promise<void> {
-    const by = this.#system('');
+    const by = this.#systemActor('');
     const end = this.#unrecorded.get(name) ?? { outcome: 'interrupted' };
     await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end }, by);
     this.#unrecorded.delete(name);
@@ -125,13 +120,13 @@ export class BackupRunner {
     const text = readTextIfExists(restored);
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
-    const by = { ...this.#system('sealgate restore'), requestId: `restore|${name}|${atMs}` };
+    const by = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
     const command = { type: 'NoteRestore', withMail, at: atMs } as const;
     await perform(this.#deps, backupDecider, backupStream(name), command, by);
     rmSync(restored);
   }
 
-  #system(reason: string): Actor {
+  #systemActor(reason: string): Actor {
     return { actor: 'system', reason, requestId: randomUUID(), atMs: this.#deps.nowMs() };
   }
 }

@@ -90,17 +90,17 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
     }
   }
   await awaitReadModels(deps);
-  const known = deps.models.backups.planned?.plan;
-  const target = await targetOf(deps, change.target, known?.target);
+  const current = deps.models.backups.planned?.plan;
+  const target = await targetOf(deps, change.target, current?.target);
   // Check only a changed destination, so that the schedule can be stopped while it is unreachable.
-  if (target !== known?.target) await listOf(deps, target);
+  if (target !== current?.target) await listOf(deps, target);
   const { everyHours, atHourUtc, keepDays } = change;
   const plan = { keys, target, everyHours, atHourUtc, keepDays };
   const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
   const record = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
   // The holder of a new backup key gains access to every private key on the gateway.
   const about = { backupKeys: keys.join(', '), backupPlace: targetLocation(target) };
-  if (keys.every((key) => known?.keys.includes(key))) await record();
+  if (keys.every((key) => current?.keys.includes(key))) await record();
   else await withApproval(deps, { act: 'export-private-key', about }, by, record);
 }
 
@@ -108,11 +108,11 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
 async function targetOf(
   deps: Deps,
   input: BackupPlanChange['target'],
-  known?: BackupTarget,
+  current?: BackupTarget,
 ): Promise<BackupTarget> {
   if (input.kind === 'folder') {
     const path = folderOf(input.path, deps.layout.root);
-    return known?.kind === 'folder' && known.path === path ? known : { kind: 'folder', path };
+    return current?.kind === 'folder' && current.path === path ? current : { kind: 'folder', path };
   }
   const { bucketUrl, prefix } = s3Address(input.url);
   const url = `${bucketUrl}/${prefix}`.slice(0, -1);
@@ -120,13 +120,13 @@ async function targetOf(
   const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
   if (secretKey !== undefined) return { ...store, secret: await sealPassword(deps.keys, secretKey) };
   if (
-    known?.kind !== 's3' ||
-    known.accessKeyId !== accessKeyId ||
-    new URL(known.url).origin !== new URL(url).origin
+    current?.kind !== 's3' ||
+    current.accessKeyId !== accessKeyId ||
+    new URL(current.url).origin !== new URL(url).origin
   )
     throw new BackupError('Enter the secret key for this access key as well.');
-  const isSame = known.url === url && known.region === region && known.trust === store.trust;
-  return isSame ? known : { ...store, secret: known.secret };
+  const isSame = current.url === url && current.region === region && current.trust === store.trust;
+  return isSame ? current : { ...store, secret: current.secret };
 }
 
 function folderOf(path: string, data: string): string {

@@ -5,21 +5,21 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 
 /** A backup dated further ahead was made with a wrong clock, and must not suppress the ones due until then. */
-const AHEAD_MS_MAX = 3_600_000;
+const CLOCK_SKEW_MS_MAX = 3_600_000;
 
 export function backupStatus(
   { models: { backups, erasures }, settings: { node } }: Pick<ServiceDeps, 'models' | 'settings'>,
   nowMs: number,
 ): Pick<BackupState, 'nextAtMs' | 'lastTested' | 'failed' | 'isOld'> {
   const { planned } = backups;
-  const own = backups.of(node).filter(({ begunAt }) => begunAt <= nowMs + AHEAD_MS_MAX);
+  const ownBackups = backups.of(node).filter(({ begunAt }) => begunAt <= nowMs + CLOCK_SKEW_MS_MAX);
   const lastTested = backups.lastTested(node);
-  const testedAt = lastTested && own.includes(lastTested) ? lastTested.begunAt : null;
-  const triedAt = own[0]?.begunAt ?? null;
-  const untested = own.filter(
+  const testedAt = lastTested && ownBackups.includes(lastTested) ? lastTested.begunAt : null;
+  const triedAt = ownBackups[0]?.begunAt ?? null;
+  const untested = ownBackups.filter(
     ({ begunAt, end }) => end?.outcome === 'test-failed' && begunAt > (testedAt ?? 0),
   ).length;
-  const ended = own.find(({ end }) => end !== null && end.outcome !== 'interrupted');
+  const ended = ownBackups.find(({ end }) => end !== null && end.outcome !== 'interrupted');
   const erasedAt = erasures.all().reduce((last, { atMs }) => Math.max(last, atMs), 0);
   return {
     nextAtMs: planned && nextBackupAt(planned, { testedAt, triedAt, untested }, erasedAt),

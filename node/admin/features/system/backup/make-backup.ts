@@ -1,19 +1,14 @@
 /** Makes one backup: stores it, reads it back and tests it. Only then are old backups removed. */
-import {
-  type BackupPlan,
-  type BackupTarget,
-  expiredBackups,
-  RETAINED_BACKUPS_MIN,
-} from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
-import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
-import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { RETAINED_BACKUPS_MIN, expiredBackups, type BackupPlan, type BackupTarget } from '#domain/admin/backup/backup-plan.ts';
+import { backupDecider, backupStream, hasPassed, type BackupEnd } from '#domain/admin/backup/backup-run.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import type { BackupProgress } from './backup-types.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { startJob, type BackupJob } from '#node/admin/backup/job-process.ts';
+import { type BackupProgress } from './backup-types.ts';
+import { type BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It is stored in an event.
 
@@ -46,9 +41,9 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
     job = await startJob({ data, settingsFile, name, madeAtMs, publicKeys: plan.keys }, signal);
     await store.put(name, counted('storing', job.written()));
     sizeBytes = doneBytes;
-    const proof = await job.test(counted('testing', store.get(name)));
+    const testResult = await job.test(counted('testing', store.get(name)));
     await removeExpired(deps, store, { ...started, keepDays: plan.keepDays });
-    return { outcome: 'tested', sizeBytes, ...proof };
+    return { outcome: 'tested', sizeBytes, ...testResult };
   } catch (error) {
     if (signal.aborted) return { outcome: 'interrupted' };
     const problem = (error as Error).message.slice(0, PROBLEM_CHARS_MAX);
@@ -70,17 +65,17 @@ type NewBackup = Pick<StartedBackup, 'name' | 'node' | 'madeAtMs'> & Pick<Backup
 export async function removeExpired(
   { ledger, log }: Pick<ServiceDeps, 'ledger' | 'log'>,
   store: BackupStore,
-  made: NewBackup,
+  newBackup: NewBackup,
 ): Promise<void> {
   try {
-    const own = (await store.list()).filter(({ node }) => node === made.node);
-    const tested = new Set([made.name]); // Its result is not recorded yet.
+    const ownBackups = (await store.list()).filter(({ node }) => node === newBackup.node);
+    const tested = new Set([newBackup.name]); // Its result is not recorded yet.
     // Read the event log: after a long run of failures, the read models no longer have the earlier good backups.
-    for (const { name } of own) {
+    for (const { name } of ownBackups) {
       if (tested.size === RETAINED_BACKUPS_MIN) break;
       if (hasPassed(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
     }
-    for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (item) =>
+    for (const { name } of expiredBackups(ownBackups, newBackup.keepDays, newBackup.madeAtMs, (item) =>
       tested.has(item.name),
     )) {
       await store.remove(name);

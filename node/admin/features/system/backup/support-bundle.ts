@@ -17,10 +17,10 @@ const EVENTS_MAX = 1000n; // A few days of activity; about 150 kB.
 const REDACTED = '(left out)';
 
 /** Enum values, and host names and addresses. `[]` stands for each item of a list. */
-const STATUS_TEXTS = `node hostname version hsm processes[].name processes[].state log.mode log.head log.headHash log.damagedAt
+const STATUS_ALLOWLIST = `node hostname version hsm processes[].name processes[].state log.mode log.head log.headHash log.damagedAt
   listeners[].name listeners[].address listeners[].zone cluster.condition cluster.members[].name cluster.members[].role
   directories[].code authorities[].code limits[].from`;
-const SETTINGS_TEXTS = `node hostname receive.tls receive.listeners[].name receive.listeners[].address receive.listeners[].zone
+const SETTINGS_ALLOWLIST = `node hostname receive.tls receive.listeners[].name receive.listeners[].address receive.listeners[].zone
   receive.listeners[].peers[] receive.submission.address receive.submission.peers[] send.routes[].host send.routes[].tls
   web.address web.tls web.trustedProxies[] portal.address publish.address publish.tls webmail.address spool.shadow
   fetch.allowPrivate[] fetch.resolver extensions[].sha256`;
@@ -47,9 +47,9 @@ function redact(value: unknown, fields: string): unknown {
     if (Array.isArray(part)) return part.map((item) => walk(item, `${path}[]`));
     if (typeof part !== 'object' || part === null) return part;
     // A key that does not look like a field name may be personal data.
-    const named = Object.entries(part).filter(([key]) => /^[a-z][A-Za-z0-9]*$/.test(key));
+    const safeEntries = Object.entries(part).filter(([key]) => /^[a-z][A-Za-z0-9]*$/.test(key));
     return Object.fromEntries(
-      named.map(([key, inner]) => [key, walk(inner, path === '' ? key : `${path}.${key}`)]),
+      safeEntries.map(([key, inner]) => [key, walk(inner, path === '' ? key : `${path}.${key}`)]),
     );
   };
   return walk(value, '');
@@ -67,9 +67,9 @@ export async function supportBundle(
       ...{ system: `${type()} ${release()} ${arch()}`, processors: availableParallelism(), load: loadavg() },
       ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
     },
-    status: redact(status, STATUS_TEXTS),
+    status: redact(status, STATUS_ALLOWLIST),
     alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),
-    settings: redact(deps.settings, SETTINGS_TEXTS),
+    settings: redact(deps.settings, SETTINGS_ALLOWLIST),
     // The bundle is needed most when something is broken.
     events: status.log && (await newestEvents(deps, BigInt(status.log.head)).catch(() => null)),
     backups: redact(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),

@@ -72,7 +72,11 @@ export function clusterService(
       reason: view.reason,
       external: details.external,
       members,
-      warnings: [...twinsOf(members), ...details.warnings, ...(log.notice === '' ? [] : [log.notice])],
+      warnings: [
+        ...duplicateHostWarnings(members),
+        ...details.warnings,
+        ...(log.notice === '' ? [] : [log.notice]),
+      ],
       advice: details.advice,
       room: details.room,
       progress: details.progress,
@@ -129,12 +133,12 @@ export function clusterService(
           ({ code }) => TRANSIENT_CODES.has(code),
         ),
       );
-      return { token: text, expiresAtMs, address: await admittingAddress() };
+      return { token: text, expiresAtMs, address: await joinAddress() };
     },
   };
 
   /** Only voters admit new members; with an external etcd, any gateway does. */
-  async function admittingAddress(): Promise<string> {
+  async function joinAddress(): Promise<string> {
     const own = ownAddresses(settings).peerAddress;
     if (settings.cluster.external) return own;
     const { members, self } = await cluster.view();
@@ -169,7 +173,7 @@ export function clusterService(
   }
 }
 
-const twinsOf = (members: readonly ClusterMemberRow[]): string[] =>
+const duplicateHostWarnings = (members: readonly ClusterMemberRow[]): string[] =>
   members
     .filter(({ twinHosts }) => twinHosts.length > 0)
     .map(

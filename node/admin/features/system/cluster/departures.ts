@@ -34,8 +34,8 @@ export function departures(
   /** Otherwise the replacement would drain it again. */
   async function endReplacement(node: string, by: Actor): Promise<void> {
     const command = { type: 'EndReplacement', node, at: by.atMs } as const;
-    const own = { ...by, requestId: `${by.requestId}/end` };
-    await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, own);
+    const stepActor = { ...by, requestId: `${by.requestId}/end` };
+    await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, stepActor);
   }
 
   async function memberOf(request: string): Promise<ClusterMember & { readonly isSelf: boolean }> {

@@ -15,10 +15,10 @@ import {
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ClusterMemberRow, ClusterStatus, PlannedReplacement } from './cluster-types.ts';
 
-type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
+type BaseStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
 
-export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenStatus>) {
-  async function replacementOf(status: SeenStatus): Promise<ReplacementRow | null> {
+export function replacements(deps: ServiceDeps, readStatus: () => Promise<BaseStatus>) {
+  async function replacementOf(status: BaseStatus): Promise<ReplacementRow | null> {
     if (status.mode === 'single') return null;
     const stored = await deps.ledger.readStream(REPLACEMENT_STREAM);
     const started = foldStream(replacementDecider, stored);
@@ -32,8 +32,8 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
   /** Cancels its departure, if any. A replacement that continues starts the departure again. */
   async function stopDeparture(node: string, by: Actor): Promise<void> {
     const command = { type: 'CallOffDeparture', node } as const;
-    const own = { ...by, requestId: `${by.requestId}/stay` };
-    await perform(deps, clusterDecider, CLUSTER_STREAM, command, own);
+    const stepActor = { ...by, requestId: `${by.requestId}/stay` };
+    await perform(deps, clusterDecider, CLUSTER_STREAM, command, stepActor);
   }
 
   return {
@@ -47,7 +47,7 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
     /** What replacing `member` (node ID or name) would do. Rejects if it cannot be replaced now or from this gateway. */
     async replacePlan({ member }: { member: string }): Promise<PlannedReplacement> {
       const status = await readStatus();
-      const target = replaceable(status, member);
+      const target = requireReplaceable(status, member);
       return { node: target.node, name: target.name, ...replacementPlan(status, target) };
     },
     /**
@@ -60,7 +60,7 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
       const isDone = running?.now.stage === 'done';
       if (isDone) await end({ ...by, requestId: `${by.requestId}/end` });
       const isSame = !isDone && (running?.node === member || running?.name === member);
-      const { node, name, role } = isSame ? running : replaceable(status, member);
+      const { node, name, role } = isSame ? running : requireReplaceable(status, member);
       const known = status.members.map((item) => item.node);
       const request = { node, name, role, known, voters: votersOf(status), withoutDrain };
       const command = { type: 'BeginReplacement', ...request } as const;
@@ -70,7 +70,7 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<SeenSt
   };
 }
 
-function replaceable({ members, writable, reason }: SeenStatus, request: string): ClusterMemberRow {
+function requireReplaceable({ members, writable, reason }: BaseStatus, request: string): ClusterMemberRow {
   const target = members.find(({ node, name }) => node === request || name === request);
   if (!target)
     throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');

@@ -48,7 +48,7 @@ export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
   for (const { act, by } of unrecordedActions(deps)) {
     await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, by);
-    const left = unrecordedActions(deps).filter((pending) => pending.by.requestId !== by.requestId);
-    writeDurable(fileOf(deps), JSON.stringify(left));
+    const remaining = unrecordedActions(deps).filter((pending) => pending.by.requestId !== by.requestId);
+    writeDurable(fileOf(deps), JSON.stringify(remaining));
   }
 }

@@ -47,19 +47,20 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     return text === null ? null : (JSON.parse(text) as HostResponse);
   }
 
-  async function peerSince(node: string): Promise<number | null> {
+  async function peerStartTime(node: string): Promise<number | null> {
     const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
     return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
   /** A restarting `peer` cannot return the response, so a new start time serves as confirmation. */
   async function runRemotely(node: string, request: MachineRequest, by: Actor): Promise<HostResponse | null> {
-    const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
+    const sinceMs =
+      request.act === 'restart' && request.process === 'peer' ? await peerStartTime(node) : null;
     const endMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
     const response = await call(node, { ask: 'machine-act', request, by }, REMOTE_ACTION_TIMEOUT_MS);
     if (response !== null || sinceMs === null) return response;
     for (; performance.now() < endMs; await wait(POLL_MS)) {
-      if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
+      if (((await peerStartTime(node)) ?? sinceMs) !== sinceMs) return {};
     }
     return null;
   }
@@ -82,8 +83,12 @@ export function systemService(deps: SystemDeps, status: StatusService) {
         const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: response?.state ?? null };
       });
-      const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
-      return Promise.all([own, ...rows]);
+      const localRow = machineState(deps, status).then((state) => ({
+        name: settings.node,
+        isThis: true,
+        state,
+      }));
+      return Promise.all([localRow, ...rows]);
     },
     /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
     async act(gateway: string | undefined, request: MachineRequest, by: Actor) {
@@ -91,8 +96,8 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
       const response = await runRemotely(found.node, request, by);
-      const silent = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
-      const problem = response === null ? silent : response.refused;
+      const noResponseText = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
+      const problem = response === null ? noResponseText : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
     /** Handles another gateway's request. Returns null for requests of other kinds. */

@@ -23,7 +23,7 @@ export interface NetworkView extends Trials {
   readonly readOnly: 'no-appliance' | 'not-running' | null;
 }
 
-const NONE: Trials = { trial: null, last: null };
+const NO_TRIALS: Trials = { trial: null, last: null };
 /** These processes use a resolver library that reads the name servers only at start. */
 const DNS_CLIENT_PROCESSES = ['fetch', 'send', 'receive'] as const;
 
@@ -34,7 +34,7 @@ export function applianceDaemon(): NetworkDaemon | null {
 }
 
 const trialsOf = async (daemon: NetworkDaemon | null): Promise<Trials> =>
-  (await daemon?.trials().catch(() => null)) ?? NONE;
+  (await daemon?.trials().catch(() => null)) ?? NO_TRIALS;
 
 /** The first setting that listens on or advertises this address. */
 function settingWith(value: unknown, address: string, path: readonly string[] = []): string | null {
@@ -51,11 +51,12 @@ function checkListenerAddresses(
   { interfaces = [] }: NetworkChange,
 ): void {
   const hostOf = (range: string): string => range.split('/')[0] ?? '';
-  const kept = interfaces.flatMap(({ addresses }) => addresses.map(hostOf));
+  const newAddresses = interfaces.flatMap(({ addresses }) => addresses.map(hostOf));
   for (const { name, dhcp } of interfaces) {
-    const { addresses = [], given = [] } = state.interfaces.find((link) => link.name === name) ?? {};
-    for (const address of [...addresses, ...(dhcp ? [] : given)].map(hostOf)) {
-      const setting = kept.includes(address) ? null : settingWith(settings, address);
+    const { addresses = [], given: dhcpAddresses = [] } =
+      state.interfaces.find((link) => link.name === name) ?? {};
+    for (const address of [...addresses, ...(dhcp ? [] : dhcpAddresses)].map(hostOf)) {
+      const setting = newAddresses.includes(address) ? null : settingWith(settings, address);
       if (setting === null) continue;
       throw new AdminRefusal(
         'not-allowed',
@@ -83,7 +84,11 @@ export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
     async view(): Promise<NetworkView> {
       const state = await daemon?.state().catch(() => null);
       if (state) return { state, readOnly: null, ...(await trialsOf(daemon)) };
-      return { state: await readNetwork('/'), readOnly: daemon ? 'not-running' : 'no-appliance', ...NONE };
+      return {
+        state: await readNetwork('/'),
+        readOnly: daemon ? 'not-running' : 'no-appliance',
+        ...NO_TRIALS,
+      };
     },
     /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
     async try(

@@ -122,11 +122,13 @@ async function pollUntilSettled<T extends { status: string }>(
 /** Returns a function that closes the server. */
 async function serveChallenges(
   { challengePort, challengeAddress }: AcmeOrder,
-  answers: ReadonlyMap<string, string>,
+  keyAuthorizations: ReadonlyMap<string, string>,
 ): Promise<() => void> {
   const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url = '' }, response) => {
-    const answer = answers.get(url);
-    response.writeHead(answer ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' }).end(answer);
+    const keyAuthorization = keyAuthorizations.get(url);
+    response
+      .writeHead(keyAuthorization ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
+      .end(keyAuthorization);
   });
   server.maxConnections = CONNECTIONS_MAX;
   server.listen({ port: challengePort, ...(challengeAddress !== null && { host: challengeAddress }) });
@@ -138,12 +140,19 @@ async function serveChallenges(
   return () => server.close().closeAllConnections();
 }
 
-async function authorise(context: OrderContext, url: string, answers: Map<string, string>): Promise<void> {
+async function authorise(
+  context: OrderContext,
+  url: string,
+  keyAuthorizations: Map<string, string>,
+): Promise<void> {
   const { status, challenges } = parseResponse(authorizationSchema, jsonOf(await post(context, url, null)));
   if (status === 'valid') return;
   const challenge = challenges.find(({ type }) => type === 'http-01');
   if (!challenge?.token) throw new Error('the CA does not offer an HTTP challenge (http-01)');
-  answers.set(`${CHALLENGE_PATH}${challenge.token}`, `${challenge.token}.${context.session.thumbprint}`);
+  keyAuthorizations.set(
+    `${CHALLENGE_PATH}${challenge.token}`,
+    `${challenge.token}.${context.session.thumbprint}`,
+  );
   await post(context, challenge.url, {});
   const result = await pollUntilSettled(context, url, authorizationSchema);
   if (result.status === 'valid') return;
@@ -155,12 +164,12 @@ function buildCsr(
   names: readonly string[],
   key: { publicKey: KeyObject; privateKey: KeyObject },
 ): Promise<Uint8Array> {
-  const alternatives = sequence(...names.map((name) => implicit(2, ia5String(name))));
+  const altNames = sequence(...names.map((name) => implicit(2, ia5String(name))));
   return writeCertificateRequest(
     {
       subject: writeName([]),
       publicKey: key.publicKey.export({ type: 'spki', format: 'der' }),
-      extensions: [extension(OID.subjectAltName, alternatives, 'critical')], // RFC 5280 §4.2.1.6: the subject is empty.
+      extensions: [extension(OID.subjectAltName, altNames, 'critical')], // RFC 5280 §4.2.1.6: the subject is empty.
     },
     { scheme: 'ecdsa', hash: 'sha256' },
     async (_scheme, content) => sign('sha256', content, key.privateKey),
@@ -172,18 +181,18 @@ export async function orderByAcme(
   request: AcmeOrder,
   stopped: AbortSignal,
 ): Promise<ServerIdentity> {
-  const answers = new Map<string, string>();
-  const close = await serveChallenges(request, answers);
+  const keyAuthorizations = new Map<string, string>();
+  const close = await serveChallenges(request, keyAuthorizations);
   try {
     const context = {
       session: await openSession(ports, { ...request, url: request.directory }, request),
       stopped,
     };
     const identifiers = request.names.map((value) => ({ type: 'dns', value }));
-    const placed = await post(context, context.session.newOrder, { identifiers });
-    const url = parseResponse(httpsUrl, placed.headers.location?.[0]);
-    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(placed));
-    for (const authorization of authorizations) await authorise(context, authorization, answers);
+    const orderResponse = await post(context, context.session.newOrder, { identifiers });
+    const url = parseResponse(httpsUrl, orderResponse.headers.location?.[0]);
+    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(orderResponse));
+    for (const authorization of authorizations) await authorise(context, authorization, keyAuthorizations);
     await pollUntilSettled(context, url, orderSchema);
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     await post(context, finalize, {

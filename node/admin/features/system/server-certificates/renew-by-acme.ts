@@ -55,8 +55,9 @@ async function run(
     if (!isCurrent() || (stopped.aborted && saved === order)) return;
     const { message: problem } = error as Error;
     log.error({ server, problem }, 'ACME certificate order failed');
-    const askAtMs = error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
-    const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
+    const retryAtMs =
+      error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
+    const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, retryAtMs - nowMs()), RETRY_MS_MAX);
     // If the certificate was issued but could not be installed, do not keep reordering it.
     const dueAtMs = saved === order ? nowMs() + waitMs : saved.dueAtMs;
     saveAcmeOrder(layout, server, { ...saved, dueAtMs, failures: order.failures + 1, problem });

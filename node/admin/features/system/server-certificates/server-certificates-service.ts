@@ -34,8 +34,8 @@ interface ServerDeps extends RecordDeps {
 }
 
 /** The portal and webmail are not listed, because external users' browsers do not trust our CA. */
-const OWN_FOLDERS = { web: 'webTls', publish: 'publishTls', receive: 'receiveTls' } as const;
-const hasOwnFolder = (server: ServerName): server is keyof typeof OWN_FOLDERS => server in OWN_FOLDERS;
+const OWN_CA_FOLDERS = { web: 'webTls', publish: 'publishTls', receive: 'receiveTls' } as const;
+const supportsOwnCa = (server: ServerName): server is keyof typeof OWN_CA_FOLDERS => server in OWN_CA_FOLDERS;
 
 const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
   [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g)].map(([, name = '']) => name);
@@ -64,19 +64,19 @@ function describeCertificate(path: string): ShownCertificate {
 function rowOf(deps: ServerDeps, server: ServerName): ServerRow {
   const { settings, layout } = deps;
   const file = settings[server]?.tlsCertificate;
-  const own =
-    hasOwnFolder(server) && settings[server]?.tls === 'own-ca'
-      ? certificatePath(layout[OWN_FOLDERS[server]])
+  const ownCaPath =
+    supportsOwnCa(server) && settings[server]?.tls === 'own-ca'
+      ? certificatePath(layout[OWN_CA_FOLDERS[server]])
       : undefined;
   const order = activeOrder(deps, server);
   const managedSource = order?.hasIssued ? 'acme' : 'uploaded';
-  const ofFile = usesManagedFile(settings, layout, server) ? managedSource : 'files';
-  const path = file ?? own;
+  const fileSource = usesManagedFile(settings, layout, server) ? managedSource : 'files';
+  const path = file ?? ownCaPath;
   return {
     server,
-    source: file ? ofFile : own ? 'own-ca' : 'none',
+    source: file ? fileSource : ownCaPath ? 'own-ca' : 'none',
     certificate: path ? orNull(() => describeCertificate(path)) : null,
-    mayUseOwnAuthority: hasOwnFolder(server),
+    mayUseOwnAuthority: supportsOwnCa(server),
     acme: order && {
       directory: order.directory,
       names: order.names,
@@ -112,21 +112,26 @@ async function orderOf(
   id: string,
 ): Promise<AcmeOrder> {
   const { server, trusted, account, ...options } = request;
-  const sealed = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
+  const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
   const trustedCas = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (trustedCas?.length === 0)
     throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');
   // Keep the account and its settings if the CA is unchanged.
   const before = readAcmeOrder(layout, server);
-  const same = before?.directory === options.directory ? before : null;
+  const previousOrder = before?.directory === options.directory ? before : null;
   const newKey = (): object =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
   return {
     ...options,
     id,
-    trust: trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('') ?? same?.trust ?? null,
-    key: same?.key ?? (await sealed(JSON.stringify(newKey()))),
-    user: account ? { name: account.id, password: await sealed(account.key) } : (same?.user ?? null),
+    trust:
+      trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('') ??
+      previousOrder?.trust ??
+      null,
+    key: previousOrder?.key ?? (await sealSecret(JSON.stringify(newKey()))),
+    user: account
+      ? { name: account.id, password: await sealSecret(account.key) }
+      : (previousOrder?.user ?? null),
     dueAtMs: nowMs(),
     hasIssued: false,
     failures: 0,
@@ -159,7 +164,7 @@ export function serverCertificatesService(deps: ServerDeps) {
     },
     async useOwnAuthority({ server }: { server: ServerName }, by: Actor): Promise<Installed> {
       requireServer(server);
-      if (!hasOwnFolder(server))
+      if (!supportsOwnCa(server))
         throw new AdminRefusal(
           'not-allowed',
           "External users' browsers do not trust your own CA. Upload a certificate or use ACME.",

@@ -82,9 +82,9 @@ const isIssuerOf = (issuer: X509Certificate, certificate: X509Certificate): bool
 function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs: number): X509Certificate[] {
   const chain = [first];
   for (let last = first; !isIssuerOf(last, last); ) {
-    const below = last;
+    const subject = last;
     const next = all.find(
-      (item) => !chain.includes(item) && isIssuerOf(item, below) && item.validToDate.getTime() > nowMs,
+      (item) => !chain.includes(item) && isIssuerOf(item, subject) && item.validToDate.getTime() > nowMs,
     );
     if (!next || isIssuerOf(next, next)) break;
     chain.push(next);

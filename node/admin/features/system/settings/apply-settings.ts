@@ -26,7 +26,7 @@ export const versionOf = (text: string): string => createHash('sha256').update(t
 
 export interface SettingsApplier {
   /** Applies one draft at a time. `first` runs after validation, before the file is written. */
-  apply(draft: SettingsDraft, by: Actor, first?: () => Promise<void>): Promise<SettingsOutcome>;
+  apply(draft: SettingsDraft, by: Actor, beforeWrite?: () => Promise<void>): Promise<SettingsOutcome>;
   isBusy(): boolean;
 }
 
@@ -89,7 +89,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
 
   return {
     isBusy: () => isBusy,
-    async apply(draft, by, first = async () => {}) {
+    async apply(draft, by, beforeWrite = async () => {}) {
       if (isBusy)
         throw new AdminRefusal('not-allowed', 'Another change is being applied. Wait for it to finish.');
       if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
@@ -99,7 +99,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
         );
       isBusy = true;
       try {
-        await first();
+        await beforeWrite();
         return await run(draft, by);
       } finally {
         follow();

@@ -7,7 +7,7 @@ import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { ManagingRole, SettingsEntry } from './settings-types.ts';
 
-const NETWORK = `
+const NETWORK_ENTRIES = `
   hostname receive.listeners receive.submission receive.tls receive.postmaster
   receive.sizeBytesMax receive.recipientsMax receive.connectionsMax receive.connectionsPerPeerMax
   receive.idleTimeoutMs receive.receivedLinesMax protect.hideInternalHosts
@@ -15,7 +15,7 @@ const NETWORK = `
   send.mtaSts send.resolver send.tlsReports send.connectTimeoutMs send.idleTimeoutMs
   send.bindAddress send.bindAddress6 send.ipVersions
   fetch.allowPrivate fetch.resolver fetch.proxy web.crl validate.ocsp portal publish`;
-const SYSTEM = `
+const SYSTEM_ENTRIES = `
   web.address web.port web.tls web.trustedProxies receive.freeBytesMin
   protect.workers protect.mailTimeoutMs protect.workerMemoryMb protect.lookupWaitMs protect.onLookupFailure
   protect.decisionsKeptDays protect.tracesKeptDays
@@ -34,8 +34,8 @@ const managedBy = (names: string, role: ManagingRole): [string, ManagingRole][] 
  * would discard a production gateway's mail.
  */
 export const MANAGING_ROLES: ReadonlyMap<string, ManagingRole> = new Map([
-  ...managedBy(NETWORK, 'network'),
-  ...managedBy(SYSTEM, 'system'),
+  ...managedBy(NETWORK_ENTRIES, 'network'),
+  ...managedBy(SYSTEM_ENTRIES, 'system'),
 ]);
 
 /** An optional section counts as one entry, and so does a list. */
@@ -69,9 +69,9 @@ export function valuesOf(text: string): (name: string) => { value: unknown; isWr
 
 /** Returns values rather than the file's text, whose comments may be confidential. */
 export function entriesOf(text: string): SettingsEntry[] {
-  const of = valuesOf(text);
+  const lookup = valuesOf(text);
   return ENTRY_NAMES.map((name) => {
-    const { value, isWritten } = of(name);
+    const { value, isWritten } = lookup(name);
     return { name, value: formatValue(value), isWritten, keeper: MANAGING_ROLES.get(name) ?? null };
   });
 }

@@ -14,8 +14,8 @@ const entries = z
 const changeBy = (role: ManagingRole) =>
   change({ access: role, scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ entries, version: line(64).optional(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...wanted } }) =>
-      ctx.services.settings.change({ role, ...wanted }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { reason: why, ...request } }) =>
+      ctx.services.settings.change({ role, ...request }, actorOf(ctx, why)),
     );
 
 const readSettings = read({

@@ -21,13 +21,13 @@ import {
 } from './settings-entries.ts';
 import type {
   ManagingRole,
+  RequestedEntry,
   SettingsOutcome,
   SettingsPreview,
   SettingsState,
-  WantedEntry,
 } from './settings-types.ts';
 
-function changeOf({ name, value }: WantedEntry): EntryChange {
+function changeOf({ name, value }: RequestedEntry): EntryChange {
   if (!ENTRY_NAMES.includes(name))
     throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
   if (!MANAGING_ROLES.has(name))
@@ -38,7 +38,7 @@ function changeOf({ name, value }: WantedEntry): EntryChange {
   throw new AdminRefusal('malformed', problems.join('\n'));
 }
 
-function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 'problem'> {
+function readFileState(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 'problem'> {
   try {
     const { before, settings } = draftSettings(running, []);
     const at = (whole: Settings, name: string): unknown => valueAt(whole, name.split('.'));
@@ -61,27 +61,27 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
         node: settings.node,
         file: settingsFileOf(settings),
         isWritable: canWriteSettings(settings),
-        ...inFile(settings),
+        ...readFileState(settings),
         last,
         isRestarting,
       };
     },
-    async preview(entries: readonly WantedEntry[]): Promise<SettingsPreview> {
+    async preview(entries: readonly RequestedEntry[]): Promise<SettingsPreview> {
       const draft = guardedDraft(settings, entries.map(changeOf));
       return { difference: differenceOf(draft), version: versionOf(draft.before) };
     },
     /** Rejects entries that belong to the other role, and fails if the file no longer matches `version`. */
     async change(
-      request: { role: ManagingRole; entries: readonly WantedEntry[]; version?: string | undefined },
+      request: { role: ManagingRole; entries: readonly RequestedEntry[]; version?: string | undefined },
       by: Actor,
     ): Promise<SettingsOutcome> {
       const { role, entries, version } = request;
       const changes = entries.map(changeOf);
-      const other = entries.find(({ name }) => MANAGING_ROLES.get(name) !== role);
-      if (other)
+      const forbidden = entries.find(({ name }) => MANAGING_ROLES.get(name) !== role);
+      if (forbidden)
         throw new AdminRefusal(
           'not-allowed',
-          `${other.name} is managed by the ${MANAGING_ROLES.get(other.name)} operator.`,
+          `${forbidden.name} is managed by the ${MANAGING_ROLES.get(forbidden.name)} operator.`,
         );
       const draft = guardedDraft(settings, changes);
       if (version !== undefined && version !== versionOf(draft.before))

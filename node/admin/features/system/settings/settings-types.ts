@@ -29,7 +29,7 @@ export interface SettingsState {
   readonly isRestarting: boolean;
 }
 
-export interface WantedEntry {
+export interface RequestedEntry {
   readonly name: string;
   /** The value as YAML or JSON; null restores the default. */
   readonly value: string | null;

@@ -5,7 +5,7 @@ import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
-import { type Finding, found } from './findings.ts';
+import { createFinding, type Finding } from './findings.ts';
 import { probeServer, type Server, serverName } from './probe-server.ts';
 
 const DNS_MS = 10_000; // A user is waiting.
@@ -24,15 +24,16 @@ const ownAddresses = (): string[] =>
 async function records<T>({ fetch }: CheckDeps, name: string, type: RecordType): Promise<T[] | Finding> {
   const result = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
   if (result.kind === 'ok') return result.records as T[];
-  return result.kind === 'none' ? [] : found('dns-silent', name, result.detail);
+  return result.kind === 'none' ? [] : createFinding('dns-silent', name, result.detail);
 }
 
 async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
   const both = await Promise.all([records<string>(deps, name, 'A'), records<string>(deps, name, 'AAAA')]);
   const addresses = both.filter((item) => Array.isArray(item)).flat();
-  if (addresses.length === 0) return both.find((item) => 'code' in item) ?? found('name-unknown', name);
-  const isHere = addresses.every((address) => ownAddresses().includes(address));
-  return found(isHere ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
+  if (addresses.length === 0)
+    return both.find((item) => 'code' in item) ?? createFinding('name-unknown', name);
+  const isThisHost = addresses.every((address) => ownAddresses().includes(address));
+  return createFinding(isThisHost ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
 }
 
 /** In order of preference. */
@@ -40,27 +41,32 @@ async function mxHosts(deps: CheckDeps, domain: string): Promise<[string, ...str
   const all = await records<{ exchange: string; priority: number }>(deps, domain, 'MX');
   if ('code' in all) return all;
   const [first, ...others] = all.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
-  return first ? [first, ...others] : found('mx-none', domain);
+  return first ? [first, ...others] : createFinding('mx-none', domain);
 }
 
 async function checkDomain(deps: CheckDeps, domain: string, hostname: string): Promise<Finding> {
   const hosts = await mxHosts(deps, domain);
   if ('code' in hosts) return hosts;
-  const isHere = hosts[0].toLowerCase() === hostname.toLowerCase();
-  return found(isHere ? 'mx-here' : 'mx-elsewhere', domain, hosts.join(', '));
+  const isThisHost = hosts[0].toLowerCase() === hostname.toLowerCase();
+  return createFinding(isThisHost ? 'mx-here' : 'mx-elsewhere', domain, hosts.join(', '));
 }
 
 /** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
 function checkPort({ receive, web }: Settings, host: string, port: number): Promise<Finding> {
   const name = serverName({ host, port });
-  const isOurs = [...receive.listeners, web.crl].some((own) => own?.port === port);
+  const isOurs = [...receive.listeners, web.crl].some((internalServer) => internalServer?.port === port);
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', ({ code = '' }: NodeJS.ErrnoException) => {
-      if (code === 'EADDRINUSE') resolve(found(isOurs ? 'port-free' : 'port-taken', name));
-      else resolve(code === 'EACCES' ? found('port-denied', name) : found('address-foreign', host, code));
+      if (code === 'EADDRINUSE') resolve(createFinding(isOurs ? 'port-free' : 'port-taken', name));
+      else
+        resolve(
+          code === 'EACCES'
+            ? createFinding('port-denied', name)
+            : createFinding('address-foreign', host, code),
+        );
     });
-    server.listen(port, host, () => server.close(() => resolve(found('port-free', name))));
+    server.listen(port, host, () => server.close(() => resolve(createFinding('port-free', name))));
   });
 }
 
@@ -68,29 +74,29 @@ function checkPort({ receive, web }: Settings, host: string, port: number): Prom
 export function crlListener({ authority, listen }: Answers, hostname: string) {
   if (authority?.kind !== 'own' || !listen) return null;
   const url = new URL(authority.crlUrl);
-  const isHere = url.hostname === hostname.toLowerCase();
-  return isHere ? { address: listen.address, port: Number(url.port || HTTP_PORT) } : null;
+  const isThisHost = url.hostname === hostname.toLowerCase();
+  return isThisHost ? { address: listen.address, port: Number(url.port || HTTP_PORT) } : null;
 }
 
 /** Detects mail loops by name and address only; aliases of this host are missed. */
 export function loopsIn(answers: Answers, settings: Settings): Finding[] {
   const { mailServer, nextHop, listen } = answers;
-  const own = mailServer && 'host' in mailServer ? mailServer : null;
+  const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
   const relay = nextHop?.kind === 'relay' ? nextHop : null;
   const ports = listen
     ? [listen.insidePort, listen.outsidePort]
     : settings.receive.listeners.map((l) => l.port);
-  const isHere = (host: string): boolean =>
+  const isThisHost = (host: string): boolean =>
     host === (answers.hostname ?? settings.hostname) ||
     (listen && !['0.0.0.0', '::'].includes(listen.address)
       ? host === listen.address
       : isLoopback(host) || ownAddresses().includes(host));
-  const back: Server[] = [own, relay].flatMap((item) =>
-    item && isHere(item.host) && ports.includes(item.port) ? [item] : [],
+  const loopingServers: Server[] = [internalServer, relay].flatMap((item) =>
+    item && isThisHost(item.host) && ports.includes(item.port) ? [item] : [],
   );
   // The internal mail server sends all outgoing mail to the gateway.
-  if (own && relay && serverName(own) === serverName(relay)) back.push(relay);
-  return back.map((item) => found('loop', serverName(item)));
+  if (internalServer && relay && serverName(internalServer) === serverName(relay)) loopingServers.push(relay);
+  return loopingServers.map((item) => createFinding('loop', serverName(item)));
 }
 
 /** Tests the given answers; `all` also includes the earlier ones. */
@@ -103,18 +109,20 @@ export async function checkAnswers(
   const options = { hostname, send: settings.send };
   const postmasters = (all.domains ?? []).map((domain) => `postmaster@${domain}`);
 
-  async function servers(): Promise<Finding[]> {
+  async function checkServers(): Promise<Finding[]> {
     const { mailServer, nextHop, listen } = request;
     const loops = mailServer || nextHop || listen ? loopsIn(all, settings) : [];
     if (loops.length > 0) return loops;
-    const own = mailServer && 'host' in mailServer ? mailServer : null;
-    const inward = own ? await probeServer(own, options, { sender: '', recipients: postmasters }) : [];
-    return [...inward, ...(nextHop ? await outward(nextHop) : [])];
+    const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
+    const internalFindings = internalServer
+      ? await probeServer(internalServer, options, { sender: '', recipients: postmasters })
+      : [];
+    return [...internalFindings, ...(nextHop ? await checkNextHop(nextHop) : [])];
   }
 
-  async function outward(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
+  async function checkNextHop(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
     const mail = { sender: postmasters[0] ?? '', recipients: partner === null ? [] : [partner] };
-    const hint = partner === null ? [found('no-partner')] : [];
+    const hint = partner === null ? [createFinding('no-partner')] : [];
     if (hop.kind === 'relay') return [...(await probeServer(hop, options, mail)), ...hint];
     if (partner === null) return hint;
     const hosts = await mxHosts(deps, partner.slice(partner.lastIndexOf('@') + 1));
@@ -123,7 +131,7 @@ export async function checkAnswers(
   }
 
   const { listen } = request;
-  const list = request.authority ? crlListener(all, hostname) : null;
+  const crlEndpoint = request.authority ? crlListener(all, hostname) : null;
   const findings = await Promise.all([
     ...(request.hostname ? [checkName(deps, request.hostname)] : []),
     ...(request.domains ?? []).map((domain) => checkDomain(deps, domain, hostname)),
@@ -133,8 +141,8 @@ export async function checkAnswers(
     ...(request.authority?.kind === 'own'
       ? [checkName(deps, new URL(request.authority.crlUrl).hostname)]
       : []),
-    ...(list ? [checkPort(settings, list.address, list.port)] : []),
-    servers(),
+    ...(crlEndpoint ? [checkPort(settings, crlEndpoint.address, crlEndpoint.port)] : []),
+    checkServers(),
   ]);
   return [...new Map(findings.flat().map((item) => [item.text, item])).values()];
 }

@@ -99,7 +99,7 @@ export interface Finding {
   readonly text: string;
 }
 
-export function found(code: Finding['code'], name = '', observed = ''): Finding {
+export function createFinding(code: Finding['code'], name = '', observed = ''): Finding {
   const [tone, template] = FINDINGS[code];
   const detail = observed.slice(0, DETAIL_CHARS_MAX).replace(/\p{Cc}+/gu, ' ');
   const text = template.replace(/\{\{(name|detail)\}\}/g, (_, placeholder) =>

@@ -4,7 +4,7 @@ import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type Finding, found } from './findings.ts';
+import { createFinding, type Finding } from './findings.ts';
 
 const RESPONSE_TIMEOUT_MS = 15_000; // Exchange delays rejections by 5 s; a user is waiting.
 
@@ -36,11 +36,11 @@ const causeOf = (error: unknown): string => (error as { reply?: string }).reply 
 
 function connectionFinding(server: Server, error: unknown): Finding {
   const [name, cause] = [serverName(server), causeOf(error).replace(`${server.host}:${server.port}: `, '')];
-  if (cause === 'ECONNREFUSED') return found('server-closed', name);
-  if (cause === 'ENOTFOUND') return found('name-unknown', server.host);
-  if (cause === 'EAI_AGAIN') return found('dns-silent', server.host, cause);
+  if (cause === 'ECONNREFUSED') return createFinding('server-closed', name);
+  if (cause === 'ENOTFOUND') return createFinding('name-unknown', server.host);
+  if (cause === 'EAI_AGAIN') return createFinding('dns-silent', server.host, cause);
   // Only session errors have a `kind`, so the connection succeeded.
-  return found('kind' in (error as object) ? 'server-refuses' : 'server-silent', name, cause);
+  return createFinding('kind' in (error as object) ? 'server-refuses' : 'server-silent', name, cause);
 }
 
 /** Resolves to null if a session can be opened at this TLS level. */
@@ -56,14 +56,14 @@ const tryConnect = (server: Server, tls: TlsLevel, options: ProbeOptions): Promi
 async function tlsOf(server: Server, options: ProbeOptions): Promise<Finding[]> {
   const name = serverName(server);
   const unverified = await tryConnect(server, 'verified', options);
-  if (unverified === null) return [found('tls-verified', name)];
+  if (unverified === null) return [createFinding('tls-verified', name)];
   const unusable = await tryConnect(server, 'mandatory', options);
   const findings =
     unusable === null
-      ? found('tls-unverified', name, causeOf(unverified))
-      : found('tls-none', name, causeOf(unusable));
+      ? createFinding('tls-unverified', name, causeOf(unverified))
+      : createFinding('tls-none', name, causeOf(unusable));
   const isEnough = server.tls !== 'verified' && (server.tls !== 'mandatory' || unusable === null);
-  return isEnough ? [findings] : [findings, found('tls-too-weak', name)];
+  return isEnough ? [findings] : [findings, createFinding('tls-too-weak', name)];
 }
 
 async function checkRecipients(
@@ -78,7 +78,9 @@ async function checkRecipients(
     const all: Finding[] = [];
     for (const address of to) {
       const reply = senderReply.startsWith('2') ? await session.ask(`RCPT TO:<${address}>`) : senderReply;
-      all.push(reply.startsWith('2') ? found('takes', address) : found('takes-not', address, reply));
+      all.push(
+        reply.startsWith('2') ? createFinding('takes', address) : createFinding('takes-not', address, reply),
+      );
     }
     return all;
   } finally {
@@ -94,16 +96,16 @@ export async function probeServer(
 ): Promise<Finding[]> {
   const fault = await tryConnect(server, 'none', options);
   if (fault !== null) return [connectionFinding(server, fault)];
-  const findings = [found('server-answers', serverName(server)), ...(await tlsOf(server, options))];
+  const findings = [createFinding('server-answers', serverName(server)), ...(await tlsOf(server, options))];
   if (recipients.length === 0 || findings.some(({ tone }) => tone === 'bad')) return findings;
-  const taken = await checkRecipients(server, options, sender, recipients).catch((error) => [
+  const recipientFindings = await checkRecipients(server, options, sender, recipients).catch((error) => [
     connectionFinding(server, error),
   ]);
-  return [...findings, ...taken];
+  return [...findings, ...recipientFindings];
 }
 
 /** Submits a message whose lines must not start with a dot. Returns null if it was accepted, otherwise the reason. */
-export async function handOver(
+export async function submitMessage(
   server: Server,
   options: ProbeOptions,
   mail: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },

@@ -23,7 +23,7 @@ import { type SettingsDraft, settingsText } from '#node/platform/config/edit-set
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { isLoopback, routeDomain } from '#node/platform/config/written-settings.ts';
 import { crlListener, loopsIn } from './check-answers.ts';
-import { type Finding, found } from './findings.ts';
+import { createFinding, type Finding } from './findings.ts';
 import type { Server } from './probe-server.ts';
 import type { SetupPlan } from './setup-types.ts';
 
@@ -33,17 +33,17 @@ const authorityName = (organization: string): string => `${organization} Mail CA
 
 function listeners(rows: readonly Row[], { mailServer, listen }: Answers): Row[] {
   const peers = mailServer && 'peers' in mailServer ? mailServer.peers : null;
-  const wanted = {
+  const desired = {
     // Only the mail server may count as internal. Without one, the listener keeps its address.
     inside: { ...(listen && { port: listen.insidePort }), ...(peers && { peers }) },
     outside: listen ? { address: listen.address, port: listen.outsidePort } : {},
   };
-  if (listen && peers) Object.assign(wanted.inside, { address: listen.address });
+  if (listen && peers) Object.assign(desired.inside, { address: listen.address });
   const all = [...rows];
   for (const zone of ['inside', 'outside'] as const) {
     const first = all.findIndex((row) => row.zone === zone);
-    if (first >= 0) all[first] = { ...all[first], ...wanted[zone] };
-    else if (listen) all.push({ name: zone, zone, ...wanted[zone] });
+    if (first >= 0) all[first] = { ...all[first], ...desired[zone] };
+    else if (listen) all.push({ name: zone, zone, ...desired[zone] });
   }
   return all;
 }
@@ -52,8 +52,8 @@ function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains:
   const isFor = (domain: string) => (row: Row) => routeDomain(String(row.domain)) === domain;
   // A route to the same server keeps its other fields, such as its password.
   const to = (domain: string, { host, port, tls }: Server): Row => {
-    const same = rows.find((row) => isFor(domain)(row) && row.host === host);
-    return { ...same, domain, host, port, tls };
+    const existingRoute = rows.find((row) => isFor(domain)(row) && row.host === host);
+    return { ...existingRoute, domain, host, port, tls };
   };
   const own = mailServer && 'host' in mailServer ? domains.map((domain) => to(domain, mailServer)) : [];
   const replaced = [...own.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
@@ -68,7 +68,7 @@ function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains:
   ];
 }
 
-interface Situation {
+interface SetupContext {
   /** The text of the settings file. */
   readonly text: string;
   /** The domains that the gateway will have. */
@@ -79,27 +79,28 @@ interface Situation {
 }
 
 /** The changes to `sealgate.yaml`. Listeners and routes that the answers do not mention are kept. */
-export function settingsFromAnswers(answers: Answers, situation: Situation): EntryChange[] {
+export function settingsFromAnswers(answers: Answers, context: SetupContext): EntryChange[] {
   const { hostname, authority } = answers;
-  const of = valuesOf(situation.text);
-  const wanted: Record<string, unknown> = hostname ? { hostname } : {};
-  if (authority?.kind === 'own' && situation.namesAuthority) {
-    wanted['ca.commonName'] = authorityName(authority.organization);
-    for (const key of ['organization', 'country', 'crlUrl'] as const) wanted[`ca.${key}`] = authority[key];
+  const currentEntry = valuesOf(context.text);
+  const desired: Record<string, unknown> = hostname ? { hostname } : {};
+  if (authority?.kind === 'own' && context.namesAuthority) {
+    desired['ca.commonName'] = authorityName(authority.organization);
+    for (const key of ['organization', 'country', 'crlUrl'] as const) desired[`ca.${key}`] = authority[key];
   }
-  if (!situation.staysTryOut) {
-    const list = crlListener(answers, hostname ?? String(of('hostname').value));
-    if (list && situation.namesAuthority && !of('web.crl').isWritten) wanted['web.crl'] = list;
-    wanted['receive.listeners'] = listeners(of('receive.listeners').value as Row[], answers);
-    wanted['send.routes'] = routes(of('send.routes').value as Row[], answers, situation.domains);
-    wanted.tryOut = false;
+  if (!context.staysTryOut) {
+    const crlEndpoint = crlListener(answers, hostname ?? String(currentEntry('hostname').value));
+    if (crlEndpoint && context.namesAuthority && !currentEntry('web.crl').isWritten)
+      desired['web.crl'] = crlEndpoint;
+    desired['receive.listeners'] = listeners(currentEntry('receive.listeners').value as Row[], answers);
+    desired['send.routes'] = routes(currentEntry('send.routes').value as Row[], answers, context.domains);
+    desired.tryOut = false;
   }
-  return Object.entries(wanted)
-    .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(of(name).value))
+  return Object.entries(desired)
+    .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(currentEntry(name).value))
     .map(([name, value]) => ({ path: name.split('.'), value }));
 }
 
-export const EXAMPLE = settingsSchema.parse({});
+export const DEFAULT_SETTINGS = settingsSchema.parse({});
 
 export const domainsOf = ({ models }: ServiceDeps): string[] =>
   [...models.people.domains()].map(({ domain }) => domain);
@@ -129,16 +130,18 @@ export function ruleSetOf({ book, always }: NonNullable<Answers['rules']>): Rule
   return read.book;
 }
 
-function gapsIn(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
+function configurationWarnings(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
   const rowOf = rowFinder(next.send.routes);
   const isCloud = answers.mailServer && !('host' in answers.mailServer);
   const unrouted = isCloud ? [] : domains.filter((d) => (rowOf(`postmaster@${d}`)?.domain ?? '*') === '*');
   return [
     ...loopsIn(answers, next),
-    ...(next.hostname === EXAMPLE.hostname ? [found('example-name', next.hostname)] : []),
-    ...(domains.length === 0 ? [found('no-domain')] : []),
-    ...(unrouted.length > 0 ? [found('no-mail-server', unrouted.join(', '))] : []),
-    ...(next.receive.listeners.every(({ address }) => isLoopback(address)) ? [found('not-listening')] : []),
+    ...(next.hostname === DEFAULT_SETTINGS.hostname ? [createFinding('example-name', next.hostname)] : []),
+    ...(domains.length === 0 ? [createFinding('no-domain')] : []),
+    ...(unrouted.length > 0 ? [createFinding('no-mail-server', unrouted.join(', '))] : []),
+    ...(next.receive.listeners.every(({ address }) => isLoopback(address))
+      ? [createFinding('not-listening')]
+      : []),
   ];
 }
 
@@ -152,26 +155,26 @@ export async function planSetup(deps: ServiceDeps, answers: Answers, leaveTryOut
   const { settings, models } = deps;
   const leavesTryOut = settings.tryOut && leaveTryOut;
   const staysTryOut = settings.tryOut && !leaveTryOut;
-  const [current, wanted] = [domainsOf(deps), answers.domains ?? []];
-  const removedDomains = current.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !wanted.includes(d));
-  const addedDomains = wanted.filter((domain) => !current.includes(domain));
+  const [current, desired] = [domainsOf(deps), answers.domains ?? []];
+  const removedDomains = current.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !desired.includes(d));
+  const addedDomains = desired.filter((domain) => !current.includes(domain));
   const domains = [...current, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
 
   const root = await currentAuthority(deps);
   const own = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
   const isNew = own && (['organization', 'country', 'crlUrl'] as const).some((key) => own[key] !== root[key]);
-  const isExample = leavesTryOut && !own && root.organization === EXAMPLE.ca.organization;
+  const isExample = leavesTryOut && !own && root.organization === DEFAULT_SETTINGS.ca.organization;
 
   const text = withSettingsErrors(() => settingsText(settings));
   // A production gateway's other domains may have other servers.
-  const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
-  const draft = guardedDraft(settings, settingsFromAnswers(answers, situation));
+  const context = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
+  const draft = guardedDraft(settings, settingsFromAnswers(answers, context));
 
   const chosen = answers.rules ? ruleSetOf(answers.rules) : null;
   const book = isDeepStrictEqual(chosen, models.policy.published?.book) ? null : chosen;
   const findings = [
-    ...(staysTryOut ? [] : gapsIn(draft.settings, answers, domains)),
-    ...(isExample ? [found('example-authority', root.name)] : []),
+    ...(staysTryOut ? [] : configurationWarnings(draft.settings, answers, domains)),
+    ...(isExample ? [createFinding('example-authority', root.name)] : []),
   ];
   const plan = {
     ...{ leavesTryOut, settings: differenceOf(draft), addedDomains, removedDomains, findings },

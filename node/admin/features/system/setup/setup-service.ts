@@ -26,9 +26,16 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
-import { type Finding, found } from './findings.ts';
-import { handOver, type Server, serverName } from './probe-server.ts';
-import { currentAuthority, domainsOf, EXAMPLE, type Planned, planSetup, ruleSetOf } from './setup-plan.ts';
+import { createFinding, type Finding } from './findings.ts';
+import { type Server, serverName, submitMessage } from './probe-server.ts';
+import {
+  currentAuthority,
+  DEFAULT_SETTINGS,
+  domainsOf,
+  type Planned,
+  planSetup,
+  ruleSetOf,
+} from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps {
@@ -42,9 +49,13 @@ function validateAnswers(answers: Answers): Answers {
   const { hostname, domains, mailServer, authority, rules } = answers;
   if (hostname && !(isHostName(hostname) && hostname.includes('.')))
     throw new AdminRefusal('malformed', 'Enter the fully qualified name, such as gateway.example.org.');
-  const wrong = mailServer && 'peers' in mailServer ? mailServer.peers.find((p) => !isRange(p)) : undefined;
-  if (wrong !== undefined)
-    throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
+  const invalidRange =
+    mailServer && 'peers' in mailServer ? mailServer.peers.find((p) => !isRange(p)) : undefined;
+  if (invalidRange !== undefined)
+    throw new AdminRefusal(
+      'malformed',
+      `${invalidRange} is not an IP address or a range such as 192.0.2.0/24.`,
+    );
   if (authority?.kind === 'own' && !URL.canParse(authority.crlUrl))
     throw new AdminRefusal('malformed', `${authority.crlUrl} is not a valid URL.`);
   if (rules) ruleSetOf(rules);
@@ -90,7 +101,7 @@ export function setupService(deps: SetupDeps) {
       const { answers, isDeclined } = await readFirstRun();
       const { tryOut, hostname } = settings;
       const domains = domainsOf(deps);
-      const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === DEMO_DOMAIN);
+      const isUntouched = hostname === DEFAULT_SETTINGS.hostname && domains.every((d) => d === DEMO_DOMAIN);
       const { name, mayBeNamed } = await currentAuthority(deps);
       const listener = tryOut ? null : internalListener(settings);
       return {
@@ -165,10 +176,12 @@ async function sendTestMail(
     'This message tests a new mail gateway. No action is needed.',
   ];
   const server = firstServer(settings, sender);
-  if (!server) return { sinceMs, finding: found('send-yourself', sender, 'no route matches it') };
-  const refusal = await handOver(server, settings, { sender, recipient, lines });
+  if (!server) return { sinceMs, finding: createFinding('send-yourself', sender, 'no route matches it') };
+  const refusal = await submitMessage(server, settings, { sender, recipient, lines });
   const finding =
-    refusal === null ? found('handed-over', serverName(server)) : found('send-yourself', sender, refusal);
+    refusal === null
+      ? createFinding('handed-over', serverName(server))
+      : createFinding('send-yourself', sender, refusal);
   return { sinceMs, finding };
 }
 

@@ -23,7 +23,7 @@ const RUN_LEVEL_DELAY_MS = 2000; // A run level takes effect within a second.
 export type DrainDeps = ServiceDeps & { readonly others: Pick<OthersClient, 'drain'> };
 
 /** The actor for a gateway's upgrade steps, which are recorded with the operator's reason. */
-export function byGateway({ models }: ServiceDeps, node: string): Actor {
+export function gatewayActor({ models }: ServiceDeps, node: string): Actor {
   const { version = '', reason = '' } = models.upgrade.last ?? {};
   return {
     actor: `node/${node}`,
@@ -58,11 +58,11 @@ export async function isDrainedByOperator(deps: ServiceDeps, node: string): Prom
 }
 
 export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
-  async function handOver({ revision }: Upgrade): Promise<StepOutcome> {
+  async function drainToPeers({ revision }: Upgrade): Promise<StepOutcome> {
     const isLeaving = (): boolean => deps.models.gateways.departure?.node === node;
     if (!isLeaving()) {
       // One request ID per step, so that an operator's cancellation is not overridden.
-      const by = { ...byGateway(deps, node), requestId: `upgrade/${node}/${revision}` };
+      const by = { ...gatewayActor(deps, node), requestId: `upgrade/${node}/${revision}` };
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false } as const;
       await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
     }
@@ -76,10 +76,10 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
 
   async function pause(): Promise<StepOutcome> {
     if (pausedBy(deps) === null)
-      await runHostAction(deps, { act: 'run-level', level: 'draining' }, byGateway(deps, node));
+      await runHostAction(deps, { act: 'run-level', level: 'draining' }, gatewayActor(deps, node));
     const { mails, runLevel } = await machineState(deps, { status: () => status.status({ quietly: true }) });
-    const left = mails.inLine + mails.fresh;
-    if (left > 0) return { kind: 'waits', why: `${left} messages are being processed` };
+    const remaining = mails.inLine + mails.fresh;
+    if (remaining > 0) return { kind: 'waits', why: `${remaining} messages are being processed` };
     return Date.now() - (runLevel?.sinceMs ?? 0) > RUN_LEVEL_DELAY_MS
       ? DONE
       : { kind: 'waits', why: 'waiting for it to stop accepting mail' };
@@ -87,12 +87,12 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
 
   return async (mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
     if (mode === 'none') return DONE;
-    return mode === 'pause' ? pause() : handOver(upgrade);
+    return mode === 'pause' ? pause() : drainToPeers(upgrade);
   };
 }
 
 /** Cancels the departure of `node` if an upgrade started it and no longer needs it. */
-export async function endHandOver(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
+export async function cancelUpgradeDeparture(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
   if (deps.models.gateways.departure?.node !== node || keepsDrained(deps.models.upgrade.last, node)) return;
   if (!(await departureBy(deps)).upgrade) return;
   await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node }, by);
@@ -100,7 +100,7 @@ export async function endHandOver(deps: ServiceDeps, node: string, by: Actor): P
 
 /** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */
 export async function endOwnDrain(deps: ServiceDeps, node: string): Promise<void> {
-  await endHandOver(deps, node, byGateway(deps, node));
+  await cancelUpgradeDeparture(deps, node, gatewayActor(deps, node));
   if (pausedBy(deps) === 'upgrade' && !keepsDrained(deps.models.upgrade.last, node))
-    await runHostAction(deps, { act: 'run-level', level: 'running' }, byGateway(deps, node));
+    await runHostAction(deps, { act: 'run-level', level: 'running' }, gatewayActor(deps, node));
 }

@@ -1,34 +1,20 @@
 /** Upgrades in the admin server, and this gateway's part in them (node/host/upgrade/upgrade-job.ts). */
 
-import { z } from 'zod';
-import { votes } from '#domain/cluster/gateway-role.ts';
-import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
-import {
-  currentGatewayOf,
-  UPGRADE_STREAM,
-  type UpgradeCommand,
-  upgradeDecider,
-} from '#domain/cluster/upgrade.ts';
-import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
-import {
-  commonVersions,
-  drainModeOf,
-  lacksVersion,
-  obstaclesIn,
-  outdatedGateways,
-  type Survey,
-  upgradeOrder,
-} from '#node/host/upgrade/gateway-facts.ts';
-import type { Installer } from '#node/host/upgrade/installer.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
+import { UPGRADE_STREAM, currentGatewayOf, type DrainMode, type Upgrade, type UpgradeCommand, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import type { RequestedUpgrade } from '#projections/upgrade.ts';
-import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
-import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
+import { cancelUpgradeDeparture, drainFor, endOwnDrain, gatewayActor, type DrainDeps } from './upgrade-drain.ts';
+import { commonVersions, drainModeOf, lacksVersion, obstaclesIn, outdatedGateways, type Survey, upgradeOrder } from '#node/host/upgrade/gateway-facts.ts';
+import { createAlert, type AlertSource } from '#node/admin/server/api/alert-source.ts';
+import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
+import { surveyor, type SurveyDeps } from './upgrade-survey.ts';
+import { type Installer } from '#node/host/upgrade/installer.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type RequestedUpgrade } from '#projections/upgrade.ts';
+import { type StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
+import { votes } from '#domain/cluster/gateway-role.ts';
+import { z } from 'zod';
 
 export interface UpgradePlan {
   /** The requested version, or else the newest available; empty if there is none. */
@@ -81,10 +67,10 @@ export interface UpgradeStatus {
   readonly leftOut: readonly string[];
 }
 
-const TURN_MS = 3000; // The other gateway responds from memory.
+const PROGRESS_TIMEOUT_MS = 3000; // The other gateway responds from memory.
 
 const requestSchema = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
-const turnResponseSchema = z.object({ waitsFor: z.string() });
+const progressResponseSchema = z.object({ waitsFor: z.string() });
 
 export type Upgrades = ReturnType<typeof upgrades>;
 
@@ -97,14 +83,14 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
   let self: string | undefined;
 
   /** Resolves to null if the gateway does not respond. */
-  async function waitOf(node: string): Promise<string | null> {
+  async function waitReasonOf(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
-    const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-turn' }), TURN_MS);
-    return text === null ? null : (turnResponseSchema.safeParse(JSON.parse(text)).data?.waitsFor ?? null);
+    const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-turn' }), PROGRESS_TIMEOUT_MS);
+    return text === null ? null : (progressResponseSchema.safeParse(JSON.parse(text)).data?.waitsFor ?? null);
   }
 
   return {
-    service: upgradeService(deps, checks.survey, waitOf),
+    service: upgradeService(deps, checks.survey, waitReasonOf),
     /** Handles another gateway's request. Returns null for requests of other kinds. */
     answer(request: unknown): Promise<unknown> | null {
       const kind = requestSchema.safeParse(request).data?.ask;
@@ -121,8 +107,9 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
       await job.poll(upgrade, {
         ...{ ...checks, node, name: settings.node, version: VERSION, installer },
         drain: drainFor(deps, status, node),
-        answers: async (other) => ((await cluster.view()).quorum ? (await waitOf(other)) !== null : null),
-        record: (command) => record(deps, command, byGateway(deps, node)),
+        answers: async (other) =>
+          (await cluster.view()).quorum ? (await waitReasonOf(other)) !== null : null,
+        record: (command) => record(deps, command, gatewayActor(deps, node)),
         nowMs: () => performance.now(),
       });
     },
@@ -138,14 +125,16 @@ export type UpgradeService = ReturnType<typeof upgradeService>;
 function upgradeService(
   deps: UpgradeDeps,
   survey: () => Promise<Survey>,
-  waitOf: (node: string) => Promise<string | null>,
+  waitReasonOf: (node: string) => Promise<string | null>,
 ) {
   const { models, cluster } = deps;
 
   async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
-    const turn = state === 'running' ? currentGatewayOf(upgrade) : null;
-    const detail = turn ? ((await waitOf(turn.node)) ?? 'it is not responding') : cause;
+    const currentGateway = state === 'running' ? currentGatewayOf(upgrade) : null;
+    const detail = currentGateway
+      ? ((await waitReasonOf(currentGateway.node)) ?? 'it is not responding')
+      : cause;
     const gateways = upgrade.gateways.map(({ name }) => name);
     const byHand = way?.byHand ?? false;
     return { version, state, actor, reason, begunAtMs, changedAtMs, gateways, done, step, byHand, detail };
@@ -198,24 +187,26 @@ function upgradeService(
       // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
       if (departure)
-        await endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }).catch(
-          throwRefusal,
-        );
+        await cancelUpgradeDeparture(deps, departure.node, {
+          ...by,
+          requestId: `${by.requestId}/stay`,
+        }).catch(throwRefusal);
     },
   };
 }
 
-function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolean): UpgradePlan {
+function planOf(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;
   const offers = commonVersions(survey);
-  const version = wanted ?? offers.at(-1) ?? '';
-  const turns = upgradeOrder(survey, version);
-  const lacks = version === '' ? [] : turns.map((member) => lacksVersion(member, version));
+  const version = requestedVersion ?? offers.at(-1) ?? '';
+  const pendingGateways = upgradeOrder(survey, version);
+  const missingVersionProblems =
+    version === '' ? [] : pendingGateways.map((member) => lacksVersion(member, version));
   const hasOneVoter = members.length > 1 && members.filter(votes).length === 1;
   return {
     version,
     offers,
-    turns: turns.map((member) => ({
+    turns: pendingGateways.map((member) => ({
       name: member.name,
       runs: member.facts?.version ?? '',
       drain: drainModeOf(member, survey, withoutDrain),
@@ -223,7 +214,7 @@ function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolea
       pausesChanges: hasOneVoter && votes(member),
     })),
     witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-    obstacles: [...obstaclesIn(survey), ...lacks.filter((sentence) => sentence !== '')],
+    obstacles: [...obstaclesIn(survey), ...missingVersionProblems.filter((sentence) => sentence !== '')],
   };
 }
 

@@ -12,7 +12,7 @@ import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
-const FACTS_MS = 30_000; // The other gateway has to query apt.
+const FACTS_TIMEOUT_MS = 30_000; // The other gateway has to query apt.
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
@@ -42,8 +42,8 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
     const { view, members } = await readCluster();
     const reported = view.members.find(({ node }) => node === view.self)?.version;
     if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
-    const own = members.find(({ node }) => node === view.self);
-    return view.mode === 'single' || !own ? '' : lagOf(own);
+    const ownMember = members.find(({ node }) => node === view.self);
+    return view.mode === 'single' || !ownMember ? '' : lagOf(ownMember);
   }
 
   async function ownFacts(): Promise<GatewayFacts> {
@@ -60,7 +60,7 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
   }
 
   async function factsOf(node: string): Promise<GatewayFacts | null> {
-    const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-facts' }), FACTS_MS);
+    const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-facts' }), FACTS_TIMEOUT_MS);
     return text === null ? null : (gatewayFacts.safeParse(JSON.parse(text)).data ?? null);
   }
 

@@ -63,9 +63,11 @@ export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName
   new Map(entries.map((entry) => [entryKey(oneLine(entry.dn)), entry]));
 
 /** The entries that make up a user. Users can choose their display name, so matching another entry's name is not enough. */
-export function entriesOf({ name, also }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
-  const named = also.flatMap((item) => byName.get(item) ?? []);
-  return named.length < 2 ? named : named.filter((entry) => addressesOf(entry).includes(entryKey(name)));
+export function entriesOf({ name, also: aliases }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
+  const candidates = aliases.flatMap((item) => byName.get(item) ?? []);
+  return candidates.length < 2
+    ? candidates
+    : candidates.filter((entry) => addressesOf(entry).includes(entryKey(name)));
 }
 
 /** Adds the account IDs by which lists recognise a user after an address change. A DN is not used, since it may be reassigned. */
@@ -82,6 +84,6 @@ export function addressesOf({ attributes }: DirectoryEntry): readonly string[] {
   const { mail = [], proxyaddresses = [], userprincipalname = [] } = attributes;
   const read = (values: readonly Uint8Array[]): readonly string[] =>
     values.flatMap((value) => addressesIn(Buffer.from(value).toString('utf8')).addresses);
-  const own = read([...mail, ...proxyaddresses]);
-  return own.length > 0 ? own : read(userprincipalname);
+  const mailAddresses = read([...mail, ...proxyaddresses]);
+  return mailAddresses.length > 0 ? mailAddresses : read(userprincipalname);
 }

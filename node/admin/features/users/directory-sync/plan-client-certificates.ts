@@ -52,7 +52,7 @@ export interface ClientCertificatesPlan {
   readonly passedOver: readonly PassedOver[];
 }
 
-interface Found {
+interface FoundCertificate {
   readonly facts: CertificateFacts;
   /** Null if it was accepted earlier and is not parsed again. */
   readonly read: X509Certificate | null;
@@ -64,7 +64,7 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const unknown = new Map<string, CertificateFacts>();
   const passedOver: PassedOver[] = [];
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
-  const checked = models.certificates.authorities().some(isRefused) ? null : before;
+  const checked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
   for (const [address, { own: entries, shared }] of entriesByPerson(sources)) {
     for (const { name, entry } of shared)
       if (
@@ -82,12 +82,13 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
         else passedOver.push({ address, why });
       }
     }
-    const taken = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
-    for (const facts of taken) if (!models.certificates.get(facts.sha256)) unknown.set(facts.sha256, facts);
-    if (taken.length > 0)
+    const accepted = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
+    for (const facts of accepted)
+      if (!models.certificates.get(facts.sha256)) unknown.set(facts.sha256, facts);
+    if (accepted.length > 0)
       after.set(
         address,
-        taken.map(({ sha256 }) => sha256),
+        accepted.map(({ sha256 }) => sha256),
       );
   }
   const changes = [...new Set([...after.keys(), ...before.keys()])]
@@ -96,7 +97,7 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const isUnexpired = (sha256: string): boolean =>
     (models.certificates.get(sha256)?.facts.notAfter ?? 0) >= atMs;
   const vanished = [...before].filter(
-    ([address, had]) => !after.has(address) && had.some(isUnexpired),
+    ([address, previous]) => !after.has(address) && previous.some(isUnexpired),
   ).length;
   const sizes = { sizeBefore: before.size, size: after.size };
   return { unknown: [...unknown.values()], changes, ...sizes, vanished, passedOver };
@@ -105,7 +106,7 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
 const latestExpiryFirst = (a: CertificateFacts, b: CertificateFacts): number =>
   b.notAfter - a.notAfter || (a.sha256 < b.sha256 ? -1 : 1);
 
-const isClientCertificate = (models: Models, { facts }: Found): boolean =>
+const isClientCertificate = (models: Models, { facts }: FoundCertificate): boolean =>
   !facts.usages.includes('ca') && !isOurs(models, facts);
 
 interface PersonEntries {
@@ -122,17 +123,20 @@ function entriesByPerson(sources: CertificateSources): Map<string, PersonEntries
   if (withCertificates.size === 0) return found;
   const isInternal = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
   for (const [address, person] of people) {
-    const inUse = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
-    if (!inUse.some(({ dn }) => withCertificates.has(dn)) || ![address, ...person.also].some(isInternal))
+    const enabledEntries = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
+    if (
+      !enabledEntries.some(({ dn }) => withCertificates.has(dn)) ||
+      ![address, ...person.also].some(isInternal)
+    )
       continue;
-    const counting = withAllAddresses(inUse);
-    const shared = inUse.flatMap((item) => {
+    const eligible = withAllAddresses(enabledEntries);
+    const shared = enabledEntries.flatMap((item) => {
       const entry = withCertificates.get(item.dn);
-      if (!entry || counting.includes(item)) return [];
-      const others = inUse.filter((other) => other !== item).flatMap(addressesOf);
+      if (!entry || eligible.includes(item)) return [];
+      const others = enabledEntries.filter((other) => other !== item).flatMap(addressesOf);
       return [{ name: addressesOf(item).find((its) => !others.includes(its)) ?? address, entry }];
     });
-    found.set(address, { own: counting.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
+    found.set(address, { own: eligible.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
   }
   return found;
 }
@@ -154,9 +158,9 @@ function withAllAddresses(entries: readonly DirectoryEntry[]): readonly Director
 function certificatesIn(
   { certificates }: Models,
   entries: readonly DirectoryEntry[],
-  taken: readonly string[],
-): (Found | null)[] {
-  const found = new Map<string, Found | null>();
+  accepted: readonly string[],
+): (FoundCertificate | null)[] {
+  const found = new Map<string, FoundCertificate | null>();
   const values = entries.flatMap(({ attributes: { usercertificate = [], usersmimecertificate = [] } }) => [
     ...usercertificate.slice(-VALUES_MAX),
     ...usersmimecertificate.slice(-VALUES_MAX),
@@ -164,7 +168,7 @@ function certificatesIn(
   for (const value of values) {
     const id = createHash('sha256').update(value).digest('hex');
     const known = certificates.get(id);
-    if (known && (taken.includes(id) || known.facts.keyId !== null)) {
+    if (known && (accepted.includes(id) || known.facts.keyId !== null)) {
       found.set(id, { facts: known.facts, read: null });
       continue;
     }
@@ -192,20 +196,21 @@ const isOurs = (models: Models, facts: CertificateFacts): boolean =>
 function rejectionReason(
   { models, lists, atMs }: CertificateSources,
   address: string,
-  { facts, read }: Found,
+  { facts, read }: FoundCertificate,
 ): WhyPassedOver | null {
   const belongsToUser = (item: string): boolean => lists.personOf(item) === address;
   if (!facts.addresses.some(belongsToUser)) return 'other-address';
   if (!facts.usages.includes('encrypt')) return 'no-encryption';
   if (facts.notAfter < atMs) return 'expired';
-  if (isRefused(models.certificates.get(facts.sha256))) return 'distrusted';
+  if (isDistrustedOrRevoked(models.certificates.get(facts.sha256))) return 'distrusted';
   if (read === null) return null;
   if (read.publicKey === null || keyStrength(read.publicKey).strength !== 'fine') return 'weak-key';
-  const above = issuersAbove(models, read);
-  if (above.some(({ sha256 }) => isRefused(models.certificates.get(sha256)))) return 'distrusted';
+  const issuers = issuersAbove(models, read);
+  if (issuers.some(({ sha256 }) => isDistrustedOrRevoked(models.certificates.get(sha256))))
+    return 'distrusted';
   const owners = models.certificates.addressesOfKey(facts.publicKeySha256);
   return owners.every((item) => facts.addresses.includes(item)) ? null : 'other-address';
 }
 
-const isRefused = (known: KnownCertificate | null): boolean =>
+const isDistrustedOrRevoked = (known: KnownCertificate | null): boolean =>
   known?.trust === 'distrusted' || known?.status === 'revoked';

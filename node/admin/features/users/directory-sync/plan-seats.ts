@@ -28,7 +28,7 @@ export interface SeatsPlan {
   readonly strangers: number;
 }
 
-interface Wanted {
+interface EligibleUser {
   readonly address: string;
   readonly account: Account;
 }
@@ -46,42 +46,42 @@ export interface SeatSources {
 export function planSeats(sources: SeatSources): SeatsPlan {
   const { models, settings } = sources;
   const directory = directoryKey(settings.name);
-  const { wanted, strangers } = wantedSeats(sources);
-  const addresses = new Set([...wanted.values()].map(({ address }) => addressKey(address)));
-  const held = new Map<string, EnrolledPerson>();
+  const { wanted: eligible, strangers } = eligibleUsers(sources);
+  const addresses = new Set([...eligible.values()].map(({ address }) => addressKey(address)));
+  const currentSeat = new Map<string, EnrolledPerson>();
   for (const person of models.people.people())
-    if (person.link?.directory === directory) held.set(person.link.id, person);
+    if (person.link?.directory === directory) currentSeat.set(person.link.id, person);
   const changes: SeatChange[] = [];
   const operators: string[] = [];
   let size = 0;
-  for (const [id, item] of wanted) {
-    const found = changeFor(sources, item, held.get(id));
+  for (const [id, item] of eligible) {
+    const found = changeFor(sources, item, currentSeat.get(id));
     if (found === 'operators') operators.push(item.address);
     else {
       size += 1;
       if (found) changes.push(found);
     }
   }
-  for (const [id, { address }] of held) {
+  for (const [id, { address }] of currentSeat) {
     // An account that was deleted and recreated has a new ID.
-    if (!wanted.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
+    if (!eligible.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
   }
-  return { changes, sizeBefore: held.size, size, operators, strangers };
+  return { changes, sizeBefore: currentSeat.size, size, operators, strangers };
 }
 
-function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources): {
-  wanted: ReadonlyMap<string, Wanted>;
+function eligibleUsers({ models, people, accounts, atMs, isChosen }: SeatSources): {
+  wanted: ReadonlyMap<string, EligibleUser>;
   strangers: number;
 } {
-  const byAddress = new Map<string, Wanted & { readonly isMain: boolean }>();
+  const byAddress = new Map<string, EligibleUser & { readonly isMain: boolean }>();
   let strangers = 0;
   for (const [key, person] of people) {
-    const { name, also } = person;
+    const { name, also: aliases } = person;
     const known = entriesOf(person, accounts)
       .filter((entry) => !isDisabled(entry, atMs))
       .map(accountOf);
     if (known.length === 0 || !isChosen(key)) continue;
-    const address = [name, ...also].find((item) => item.includes('@') && models.people.domainOf(item));
+    const address = [name, ...aliases].find((item) => item.includes('@') && models.people.domainOf(item));
     if (address === undefined) {
       strangers += 1;
       continue;
@@ -89,10 +89,10 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
     // Several accounts may share an address, in any order. It stays with the one that has the seat.
     const state = models.people.stateOf(addressKey(address));
     const holder = known.find(({ id }) => state.status === 'enrolled' && state.link?.id === id);
-    const isMain = address === name;
+    const isPrimary = address === name;
     const other = byAddress.get(addressKey(address));
-    if (!other || (isMain && !other.isMain) || (isMain === other.isMain && holder))
-      byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain });
+    if (!other || (isPrimary && !other.isMain) || (isPrimary === other.isMain && holder))
+      byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain: isPrimary });
   }
   return { wanted: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
 }
@@ -100,22 +100,22 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
 /** Returns null if nothing needs to change. */
 function changeFor(
   sources: SeatSources,
-  wanted: Wanted,
-  held: EnrolledPerson | undefined,
+  eligible: EligibleUser,
+  currentSeat: EnrolledPerson | undefined,
 ): SeatChange | null | 'operators' {
   const { models, settings } = sources;
-  const { address, account } = wanted;
-  if (held && addressKey(held.address) !== addressKey(address)) {
-    const isOthers = changeFor(sources, wanted, undefined) === 'operators';
-    return { kind: 'rename', address, before: held.address, account, isOthers };
+  const { address, account } = eligible;
+  if (currentSeat && addressKey(currentSeat.address) !== addressKey(address)) {
+    const isOthers = changeFor(sources, eligible, undefined) === 'operators';
+    return { kind: 'rename', address, before: currentSeat.address, account, isOthers };
   }
   const state = models.people.stateOf(addressKey(address));
   if (state.status === 'removed' && !state.retired) return 'operators';
   if (state.status !== 'enrolled') return { kind: 'give', address, account };
-  if (held) return isNamed(held, account) ? null : { kind: 'link', address, account };
+  if (currentSeat) return hasSameName(currentSeat, account) ? null : { kind: 'link', address, account };
   const { link } = state;
-  const isOperators = link === undefined && models.people.person(addressKey(address))?.byOperator;
-  if (link === null || (isOperators && !settings.seats?.takesOver)) return 'operators';
+  const isManuallyEnrolled = link === undefined && models.people.person(addressKey(address))?.byOperator;
+  if (link === null || (isManuallyEnrolled && !settings.seats?.takesOver)) return 'operators';
   // Another directory manages this user for as long as that directory exists.
   const isElsewhere = link && link.directory !== directoryKey(settings.name);
   return isElsewhere && models.directories.named(link.directory)
@@ -123,4 +123,5 @@ function changeFor(
     : { kind: 'link', address, account };
 }
 
-const isNamed = (person: EnrolledPerson, { name }: Account): boolean => name === '' || person.name === name;
+const hasSameName = (person: EnrolledPerson, { name }: Account): boolean =>
+  name === '' || person.name === name;

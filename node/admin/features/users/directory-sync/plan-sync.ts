@@ -1,32 +1,27 @@
 /** Determines what a directory's contents would change in the lists that rules use and in the seats. Changes nothing. */
 
+import { accountOf, entriesByName, entriesOf, type EntriesByName, withIds } from './accounts.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { referencedGroups } from '#domain/policy/referenced-groups.ts';
 import { commonName } from '#domain/users/cell-values.ts';
-import {
-  type Directory,
-  type DirectorySettings,
-  directoryKey,
-  type HaltReason,
-} from '#domain/users/directories.ts';
+import { directoryKey, type Directory, type DirectorySettings, type HaltReason } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { withAncestorGroups } from '#domain/users/nested-groups.ts';
+import { planClientCertificates, type ClientCertificatesPlan } from './plan-client-certificates.ts';
+import { planList, type PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
+import { planPublishing, type PublishingPlan } from './publishing.ts';
+import { planSeats, type SeatsPlan } from './plan-seats.ts';
+import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
+import { readRows } from '#node/admin/features/users/directory/read-list.ts';
+import { referencedGroups } from '#domain/policy/referenced-groups.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
-import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
-import { readRows } from '#node/admin/features/users/directory/read-list.ts';
-import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
-import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
-import type { DirectoryProjection } from '#projections/directory.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import { accountOf, type EntriesByName, entriesByName, entriesOf, withIds } from './accounts.ts';
-import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
-import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
-import { planSeats, type SeatsPlan } from './plan-seats.ts';
-import { type PublishingPlan, planPublishing } from './publishing.ts';
-import type { FoundEntries } from './read-entries.ts';
+import { type ClientCertificatesPreview, type SeatsPreview, type SyncPreview } from './directories-types.ts';
+import { type DirectoryEntry } from '#node/platform/fetch/port.ts';
+import { type DirectoryProjection } from '#projections/directory.ts';
+import { type FoundEntries } from './read-entries.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 
-interface Sources {
+interface LostGroupsInput {
   /** Seat groups that have no members after the sync. */
   readonly empty: readonly string[];
   readonly found: readonly DirectoryEntry[];
@@ -41,7 +36,7 @@ interface Sources {
  * Seat groups that can no longer be found. These halt the sync however small they are, because the group was probably
  * renamed or moved. Pure.
  */
-function lostGroups({ empty, found, people, before, unfiled }: Sources): HaltReason[] {
+function lostGroups({ empty, found, people, before, unfiled }: LostGroupsInput): HaltReason[] {
   return empty.map(entryKey).flatMap((name): HaltReason[] => {
     const named = found.filter(({ dn }) => entryKey(commonName(dn)) === name);
     // The group exists and its last member has left. A group with unknown members may merely share the name.
@@ -99,9 +94,9 @@ export function planSync(
   const groupsBefore = models.directory.list(groupsList)?.entries ?? NO_ENTRIES;
   const before = membershipOf(people.before, groupsBefore, models.directory);
   const after = membershipOf(people.after, groups?.after ?? groupsBefore, directory);
-  const chosen = settings.seats?.groups.map(entryKey) ?? [];
+  const seatGroups = settings.seats?.groups.map(entryKey) ?? [];
   const hasSeat = (groupsOf: ReadonlySet<string>): boolean =>
-    chosen.length === 0 || chosen.some((group) => groupsOf.has(group));
+    seatGroups.length === 0 || seatGroups.some((group) => groupsOf.has(group));
   const seats =
     settings.seats &&
     planSeats({
@@ -114,8 +109,8 @@ export function planSync(
     before: models.clientCertificates.holders(directoryKey(settings.name)),
   });
   const publishing = planPublishing(models, settings, found, atMs);
-  const emptyGroups = emptyOf(settings.seats?.groups ?? [], people.after, after);
-  const smaller = shrunkGroups(models, settings, people.before, before, after);
+  const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], people.after, after);
+  const shrunk = shrunkGroups(models, settings, people.before, before, after);
   const lost = lostGroups({
     ...{ empty: emptyGroups, found: found.groups, people: [...people.before.keys()], before },
     unfiled: (groups === null ? (seats?.changes ?? []) : []).filter(
@@ -124,9 +119,9 @@ export function planSync(
   });
   const halts = [
     ...lostUsers(settings, people),
-    ...[...smaller, ...lost.filter(({ name }) => !smaller.some((item) => item.name === name))].map((halt) => {
-      const written = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
-      return { ...halt, name: written.find((group) => entryKey(group) === halt.name) ?? halt.name };
+    ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((item) => item.name === name))].map((halt) => {
+      const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
+      return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
     ...(seats ? lostSeats(settings, seats) : []),
     ...lostCertificates(settings, certificates),
@@ -162,12 +157,12 @@ function planGroups(
   return planList(models, { ...read, ...ENCODING }, { list, isPartial: false });
 }
 
-function emptyOf(
-  wanted: readonly string[],
+function groupsWithoutMembers(
+  seatGroups: readonly string[],
   people: Entries,
   groupsOf: (key: string) => ReadonlySet<string>,
 ): string[] {
-  const empty = new Map(wanted.map((group) => [entryKey(group), group]));
+  const empty = new Map(seatGroups.map((group) => [entryKey(group), group]));
   for (const key of people.keys()) {
     if (empty.size === 0) break;
     for (const group of groupsOf(key)) empty.delete(group);
@@ -175,7 +170,7 @@ function emptyOf(
   return [...empty.values()];
 }
 
-const isMany = (lost: number, size: number, { vanishPercentMax }: DirectorySettings): boolean =>
+const exceedsLossLimit = (lost: number, size: number, { vanishPercentMax }: DirectorySettings): boolean =>
   lost > (vanishPercentMax === 0 ? 0 : Math.max(TOLERATED_LOSS, (size * vanishPercentMax) / 100));
 
 /** Halts if many users disappear or lose an attribute, which suggests that the bind user has lost read access. */
@@ -186,7 +181,7 @@ function lostUsers(settings: DirectorySettings, { before, after, change }: Plann
     ),
   );
   const lost = change.gone.length + lostAttributes.length;
-  if (!isMany(lost, before.size, settings)) return [];
+  if (!exceedsLossLimit(lost, before.size, settings)) return [];
   const remaining = after.size - lostAttributes.length;
   return [{ what: 'people', name: settings.peopleList, before: before.size, after: remaining }];
 }
@@ -200,7 +195,7 @@ function shrunkGroups(
   after: (key: string) => ReadonlySet<string>,
 ): HaltReason[] {
   const referenced = [...policy.allInForce()].map(({ book }) => referencedGroups(book));
-  const seated = new Set(settings.seats?.groups.map(entryKey));
+  const seatGroups = new Set(settings.seats?.groups.map(entryKey));
   const sizes = new Map<string, { before: number; lost: number }>();
   for (const key of people.keys()) {
     const [had, has] = [before(key), after(key)];
@@ -212,15 +207,15 @@ function shrunkGroups(
     }
   }
   return [...sizes].flatMap(([name, size]): HaltReason[] => {
-    if (!isMany(size.lost, size.before, settings)) return [];
-    if (!seated.has(name) && !referenced.some((isReferenced) => isReferenced(name))) return [];
+    if (!exceedsLossLimit(size.lost, size.before, settings)) return [];
+    if (!seatGroups.has(name) && !referenced.some((isReferenced) => isReferenced(name))) return [];
     return [{ what: 'group', name, before: size.before, after: size.before - size.lost }];
   });
 }
 
 function lostSeats(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
   const retired = changes.filter(({ kind }) => kind === 'retire').length;
-  if (!isMany(retired, sizeBefore, settings)) return [];
+  if (!exceedsLossLimit(retired, sizeBefore, settings)) return [];
   return [{ what: 'seats', name: settings.name, before: sizeBefore, after: sizeBefore - retired }];
 }
 
@@ -229,7 +224,7 @@ function lostCertificates(
   settings: DirectorySettings,
   { vanished, sizeBefore }: ClientCertificatesPlan,
 ): HaltReason[] {
-  if (!isMany(vanished, sizeBefore, settings)) return [];
+  if (!exceedsLossLimit(vanished, sizeBefore, settings)) return [];
   return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - vanished }];
 }
 
@@ -287,9 +282,11 @@ function withGroupsOfFormerAddresses(
   }
   if (byAccount.size === 0) return people;
   return people.map((person) => {
-    const more = entriesOf(person, accounts).flatMap((entry) => byAccount.get(accountOf(entry).id) ?? []);
-    if (more.length === 0) return person;
-    const groups = new Map([...more, ...person.groups].map((group) => [entryKey(group), group]));
+    const inheritedGroups = entriesOf(person, accounts).flatMap(
+      (entry) => byAccount.get(accountOf(entry).id) ?? [],
+    );
+    if (inheritedGroups.length === 0) return person;
+    const groups = new Map([...inheritedGroups, ...person.groups].map((group) => [entryKey(group), group]));
     return { ...person, groups: [...groups.values()] };
   });
 }
@@ -303,13 +300,13 @@ function membershipOf(
   groups: Entries,
   lists: Pick<DirectoryProjection, 'personOf'>,
 ): (key: string) => ReadonlySet<string> {
-  const above = new Map<string, readonly string[]>();
-  const aboveOf = (group: string): readonly string[] => {
+  const ancestorCache = new Map<string, readonly string[]>();
+  const ancestorsOf = (group: string): readonly string[] => {
     const key = entryKey(group);
-    const known = above.get(key);
+    const known = ancestorCache.get(key);
     if (known) return known;
     const found = withAncestorGroups([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
-    above.set(key, found);
+    ancestorCache.set(key, found);
     return found;
   };
   return (key) => {
@@ -318,10 +315,10 @@ function membershipOf(
     const others = (person?.also ?? [])
       .map(entryKey)
       .filter((item) => item.includes('@') && groups.has(item) && lists.personOf(item) === key);
-    const own = [
+    const directGroups = [
       ...(person?.groups ?? []),
       ...[key, ...others].flatMap((item) => groups.get(item)?.groups ?? []),
     ];
-    return new Set(own.flatMap(aboveOf));
+    return new Set(directGroups.flatMap(ancestorsOf));
   };
 }

@@ -31,10 +31,12 @@ export function planPublishing(
   atMs: number,
 ): PublishingPlan | null {
   if (settings.publishes === 'no') return null;
-  const present = new Map(certificates.map(({ dn, attributes }) => [dn, attributes]));
+  const certificatesByDn = new Map(certificates.map(({ dn, attributes }) => [dn, attributes]));
   const entries = people.map((entry) => {
-    const more = present.get(entry.dn);
-    return more ? { ...entry, attributes: { ...entry.attributes, ...more } } : entry;
+    const certificateAttributes = certificatesByDn.get(entry.dn);
+    return certificateAttributes
+      ? { ...entry, attributes: { ...entry.attributes, ...certificateAttributes } }
+      : entry;
   });
   return { ...planCertificates(models, entries, settings.publishes === 'outlook', atMs), settings, server };
 }

@@ -28,19 +28,21 @@ const valuesOf = (texts: readonly string[]): Uint8Array[] => texts.map((text) =>
  * members instead of its name; otherwise our own board would appear to be in them.
  */
 function withExternalGroups(
-  below: readonly DirectoryEntry[],
+  groupsInBase: readonly DirectoryEntry[],
   domain: readonly DirectoryEntry[],
   people: readonly DirectoryEntry[],
 ): readonly DirectoryEntry[] {
-  if (below.length === 0) return domain;
-  const inside = new Set(below.map(({ dn }) => keyOf(dn)));
-  const outside = domain.filter(({ dn }) => !inside.has(keyOf(dn)));
-  const groups = [...below, ...outside];
+  if (groupsInBase.length === 0) return domain;
+  const dnsInBase = new Set(groupsInBase.map(({ dn }) => keyOf(dn)));
+  const groupsOutsideBase = domain.filter(({ dn }) => !dnsInBase.has(keyOf(dn)));
+  const groups = [...groupsInBase, ...groupsOutsideBase];
   const byName = Map.groupBy(groups, nameOf);
-  const namesakes = new Map(
-    outside.filter((group) => byName.get(nameOf(group))!.length > 1).map((group) => [keyOf(group.dn), group]),
+  const sameNameGroups = new Map(
+    groupsOutsideBase
+      .filter((group) => byName.get(nameOf(group))!.length > 1)
+      .map((group) => [keyOf(group.dn), group]),
   );
-  if (namesakes.size === 0) return groups;
+  if (sameNameGroups.size === 0) return groups;
   // A primary group does not list its members.
   const links = [...people, ...groups].flatMap((entry) =>
     textsOf(entry, 'memberof').map((above) => ({ above: keyOf(above), dn: entry.dn })),
@@ -55,13 +57,13 @@ function withExternalGroups(
     const { dn } = group;
     const parts = new Set([group]);
     for (const part of parts)
-      for (const namesake of membersOf(part).flatMap((item) => namesakes.get(keyOf(item)) ?? []))
-        parts.add(namesake);
-    if (parts.size === 1 && !namesakes.has(keyOf(dn))) return group;
-    const members = new Set([...parts].flatMap(membersOf).filter((item) => !namesakes.has(keyOf(item))));
+      for (const sameNameGroup of membersOf(part).flatMap((item) => sameNameGroups.get(keyOf(item)) ?? []))
+        parts.add(sameNameGroup);
+    if (parts.size === 1 && !sameNameGroups.has(keyOf(dn))) return group;
+    const members = new Set([...parts].flatMap(membersOf).filter((item) => !sameNameGroups.has(keyOf(item))));
     // Keep a parent group that was not read, since it has no member list through which it could be reached.
     const above = textsOf(group, 'memberof').filter(
-      (item) => !namesakes.has(keyOf(dn)) || !read.has(keyOf(item)),
+      (item) => !sameNameGroups.has(keyOf(dn)) || !read.has(keyOf(item)),
     );
     const attributes = {
       ...group.attributes,
@@ -91,7 +93,7 @@ export interface FoundEntries {
 /** The attributes that give an account's stable ID and its state. */
 const ACCOUNT_ATTRIBUTES = ['objectGUID', 'entryUUID', ...STATE_ATTRIBUTES];
 
-const ALIVE_MS = 10_000; // A short check, so that a dead domain controller does not use up the next one's time.
+const BIND_TIMEOUT_MS = 10_000; // A short check, so that a dead domain controller does not use up the next one's time.
 
 /** A failure means that no server could be read. */
 export type ReadResult = ({ readonly kind: 'ok' } & FoundEntries) | FetchFailure;
@@ -112,8 +114,8 @@ async function readFrom(
   request: Omit<ServerRequest, 'what' | 'filter'>,
   { peopleFilter, groupsFilter, readsCertificates, publishes }: DirectorySettings,
 ): Promise<ReadResult> {
-  const alive = await checkBind(ports, request);
-  if (alive.kind !== 'ok') return alive;
+  const bindResult = await checkBind(ports, request);
+  if (bindResult.kind !== 'ok') return bindResult;
   const people = await searchServer(
     ports.fetch,
     { ...request, what: 'people', filter: peopleFilter },
@@ -146,17 +148,17 @@ export async function searchGroups(
   filter: string,
   people: readonly DirectoryEntry[],
 ): Promise<DirectoryResult> {
-  const below = await searchServer(fetch, { ...request, what: 'groups', filter });
+  const groupsInBase = await searchServer(fetch, { ...request, what: 'groups', filter });
   const domain = domainAbove(request.base);
-  if (below.kind !== 'ok' || domain === request.base) return below;
+  if (groupsInBase.kind !== 'ok' || domain === request.base) return groupsInBase;
   const all = await searchServer(fetch, { ...request, what: 'groups', filter, base: domain });
-  if (isAccessDenied(all)) return below;
+  if (isAccessDenied(all)) return groupsInBase;
   if (all.kind !== 'ok')
     return { ...all, detail: `groups of all ${domain} (a filter for groups reads fewer): ${all.detail}` };
   return {
     kind: 'ok',
-    entries: withExternalGroups(below.entries, all.entries, people).slice(0, request.entriesMax),
-    notAsked: [...(below.notAsked ?? []), ...(all.notAsked ?? [])],
+    entries: withExternalGroups(groupsInBase.entries, all.entries, people).slice(0, request.entriesMax),
+    notAsked: [...(groupsInBase.notAsked ?? []), ...(all.notAsked ?? [])],
   };
 }
 
@@ -166,7 +168,7 @@ export const checkBind = (
   { server, startTls, authority, user }: Omit<ServerRequest, 'what' | 'filter'>,
 ) =>
   fetch.searchDirectory({
-    ...{ server, startTls, timeoutMs: ALIVE_MS, bytesMax: 1_000_000, entriesMax: 1 },
+    ...{ server, startTls, timeoutMs: BIND_TIMEOUT_MS, bytesMax: 1_000_000, entriesMax: 1 },
     ...(authority !== null && { trust: authority }),
     ...(user && { user }),
     ...{ base: '', scope: 'base', filter: '(objectClass=*)', attributes: ['namingContexts'] },

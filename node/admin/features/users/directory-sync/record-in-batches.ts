@@ -42,18 +42,18 @@ async function recordBatch<T>(
     const head = deps.models.position;
     const drafts: Draft[] = [];
     const touched = new Set<string>();
-    let taken = 0;
-    for (; from + taken < changes.length; taken++) {
-      const own = draftsOf(changes[from + taken]!, meta, drafts.length);
-      if (taken > 0 && drafts.length + own.length > BATCH_EVENTS_MAX) break;
-      if (own.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
-      for (const { stream } of own) touched.add(stream);
-      drafts.push(...own);
+    let count = 0;
+    for (; from + count < changes.length; count++) {
+      const changeDrafts = draftsOf(changes[from + count]!, meta, drafts.length);
+      if (count > 0 && drafts.length + changeDrafts.length > BATCH_EVENTS_MAX) break;
+      if (changeDrafts.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
+      for (const { stream } of changeDrafts) touched.add(stream);
+      drafts.push(...changeDrafts);
     }
-    if (drafts.length === 0) return taken;
+    if (drafts.length === 0) return count;
     try {
       await appendWithRetry(deps.ledger, drafts, { head });
-      return taken;
+      return count;
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= ATTEMPTS_MAX) throw error;
     }

@@ -1,15 +1,15 @@
 /** Records a directory's seat changes, each in the user's stream. */
-import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { Decider, Instant } from '#domain/kernel/decider.ts';
-import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { draftOf, stepOf, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import type { SeatChange } from './plan-seats.ts';
-import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
+import { personDecider, personStream, type PersonCommand } from '#domain/users/person.ts';
+import { recordInBatches, type BatchDeps } from './record-in-batches.ts';
+import { type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { type Draft } from '#consensus/event-log.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type SeatChange } from './plan-seats.ts';
 
 export const recordSeats = (
   deps: BatchDeps,
@@ -17,8 +17,8 @@ export const recordSeats = (
   changes: readonly SeatChange[],
   meta: CommandMeta,
 ): Promise<void> =>
-  recordInBatches(deps, inOrder(changes), stepOf(meta, 'seats'), (change, own, first) =>
-    draftsOf(deps.models, directory, change, own, first),
+  recordInBatches(deps, inOrder(changes), stepOf(meta, 'seats'), (change, changeMeta, first) =>
+    draftsOf(deps.models, directory, change, changeMeta, first),
   );
 
 /** Orders the changes so that an address is released before someone else takes it. */
@@ -67,11 +67,11 @@ function draftsOf(
       }
     }
   };
-  const ofPerson = (address: string, ...commands: readonly PersonCommand[]): void =>
+  const decideForUser = (address: string, ...commands: readonly PersonCommand[]): void =>
     decide(personDecider, personStream(address), people.stateOf(addressKey(address)), ...commands);
   const { address } = change;
   if (change.kind === 'retire') {
-    ofPerson(address, { type: 'RetirePerson', directory, now: null, at });
+    decideForUser(address, { type: 'RetirePerson', directory, now: null, at });
     return drafts;
   }
   const { id, name } = change.account;
@@ -84,7 +84,7 @@ function draftsOf(
   // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.
   const isHeldByOther = change.kind === 'rename' && ![null, id].includes(idAt(address));
   if (change.kind !== 'rename' || !change.isOthers)
-    ofPerson(
+    decideForUser(
       address,
       ...(isHeldByOther ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
       { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
@@ -94,15 +94,15 @@ function draftsOf(
   if (change.kind === 'rename') {
     // Someone else may have the address by now.
     if (idAt(change.before) === id)
-      ofPerson(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
+      decideForUser(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
     const target = addressKey(address);
-    const assigned = keysOf(models, change.before).map((key) => assigning(target, key, at));
+    const assigned = keysOf(models, change.before).map((key) => assignKeyCommand(target, key, at));
     decide(keyAssignmentDecider, keyAssignmentStream(target), models.reach.of(target), ...assigned);
   }
   return drafts;
 }
 
-const assigning = (target: string, key: string, at: Instant) =>
+const assignKeyCommand = (target: string, key: string, at: Instant) =>
   ({ type: 'AssignKey', target, key, at }) as const;
 
 /** The keys of the old address, which external senders keep using. */

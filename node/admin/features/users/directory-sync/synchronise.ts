@@ -177,7 +177,7 @@ async function recordClientCertificates(
   const { certificates, directories } = deps.models;
   const at = meta.atMs;
   const metaFor = (what: string): CommandMeta => stepOf(meta, what);
-  await recordInBatches(deps, unknown, metaFor('certificates'), (facts, own, first) => {
+  await recordInBatches(deps, unknown, metaFor('certificates'), (facts, changeMeta, first) => {
     const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(
       { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
@@ -185,12 +185,14 @@ async function recordClientCertificates(
     );
     if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
     const stream = certificateStream(facts.sha256);
-    return decision.events.map((event, n) => draftOf(certificateDecider, stream, event, own, first + n));
+    return decision.events.map((event, n) =>
+      draftOf(certificateDecider, stream, event, changeMeta, first + n),
+    );
   });
   const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
     changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
   );
-  await recordInBatches(deps, batches, metaFor('holders'), (holders, own, first) => {
+  await recordInBatches(deps, batches, metaFor('holders'), (holders, changeMeta, first) => {
     const decision = clientCertificatesDecider.decide(
       { type: 'RecordClientCertificates', holders, at },
       null,
@@ -198,7 +200,7 @@ async function recordClientCertificates(
     if (decision.kind === 'refused' || directories.named(directory) === null) return [];
     const stream = clientCertificatesStream(directory);
     return decision.events.map((event, n) =>
-      draftOf(clientCertificatesDecider, stream, event, own, first + n),
+      draftOf(clientCertificatesDecider, stream, event, changeMeta, first + n),
     );
   });
 }

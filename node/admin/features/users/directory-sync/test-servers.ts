@@ -58,8 +58,8 @@ async function testServer(
   const failure = (finding: ServerFinding, detail: string): ServerResult => {
     return { server, finding, detail, people: [], groups: [], notAsked: [] };
   };
-  const alive = await checkBind(ports, request);
-  if (alive.kind !== 'ok') return failure(findingOf(alive), alive.detail);
+  const bindResult = await checkBind(ports, request);
+  if (bindResult.kind !== 'ok') return failure(findingOf(bindResult), bindResult.detail);
   const limited = { ...request, entriesMax: SAMPLE_SIZE };
   const people = await searchServer(
     ports.fetch,
@@ -73,12 +73,12 @@ async function testServer(
   if (groups.kind !== 'ok') return failure(findingOf(groups), groups.detail);
   // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
   // misses them.
-  const others = await searchServer(ports.fetch, {
+  const referrals = await searchServer(ports.fetch, {
     ...limited,
     what: 'groups',
     filter: '(objectClass=referral)',
   });
-  if (others.kind !== 'ok') return failure(findingOf(others), others.detail);
+  if (referrals.kind !== 'ok') return failure(findingOf(referrals), referrals.detail);
   return {
     ...{ server, finding: 'well', detail: '' },
     people: people.entries.map((entry) => {
@@ -88,6 +88,6 @@ async function testServer(
       return { address, isDisabled: isDisabled(entry, ports.nowMs()) };
     }),
     groups: groups.entries.map(({ dn }) => commonName(dn)),
-    notAsked: others.notAsked ?? [],
+    notAsked: referrals.notAsked ?? [],
   };
 }

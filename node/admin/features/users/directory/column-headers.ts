@@ -52,12 +52,12 @@ export const isDnHeader = (title: string): boolean =>
   /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 
 /** `wanted` holds the normalised headers of additional columns that an operator selected. */
-export function columnRoleOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
+export function columnRoleOf(title: string, extraHeaders: ReadonlySet<string>): ColumnRole {
   const normalised = normaliseHeader(title);
-  if (normalised === 'uid') return wanted.has(normalised) ? 'attribute' : 'known-as';
+  if (normalised === 'uid') return extraHeaders.has(normalised) ? 'attribute' : 'known-as';
   const role = HEADER_PATTERNS.find(([, titles]) => titles.test(normalised))?.[0];
   if (role) return role;
-  return normalised !== '' && (standardAttribute(title) !== null || wanted.has(normalised))
+  return normalised !== '' && (standardAttribute(title) !== null || extraHeaders.has(normalised))
     ? 'attribute'
     : 'other';
 }

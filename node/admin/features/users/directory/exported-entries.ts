@@ -10,12 +10,12 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';
-import { findByAccount, findByDn, findGroupByName, type KnownNames, type OwnGroups } from './known-names.ts';
+import { findByAccount, findByDn, findGroupByName, type KnownNames, type ListGroups } from './known-names.ts';
 
-type What = 'people' | 'groups';
+type EntryKind = 'people' | 'groups';
 
 /** Only these attributes are requested; photos and certificates would make up 90% of a full response. */
-export const EXPORTED: Readonly<Record<What, readonly string[]>> = {
+export const EXPORTED_ATTRIBUTES: Readonly<Record<EntryKind, readonly string[]>> = {
   people: [
     ...['mail', 'proxyAddresses', 'memberOf', 'sAMAccountName', 'uid', 'displayName', 'cn'],
     ...DIRECTORY_ATTRIBUTES,
@@ -33,7 +33,7 @@ export const EXPORTED: Readonly<Record<What, readonly string[]>> = {
 };
 
 /** The equivalent column headers. */
-const TITLES: Readonly<Record<string, string>> = {
+const HEADER_ALIASES: Readonly<Record<string, string>> = {
   uniquemember: 'member',
   memberuid: 'member',
 };
@@ -43,7 +43,7 @@ const VALUE_BYTES_MAX = 1500; // No department or group name is longer.
 /** The first row holds the headers. */
 export function tableOf(
   found: readonly DirectoryEntry[],
-  what: What,
+  what: EntryKind,
   columns: readonly string[],
   known: KnownNames,
 ): TableRow[] {
@@ -68,7 +68,7 @@ export function tableOf(
 /** RFC 2849, with every value in base64 so that any content is safe. */
 export function fileOf(
   found: readonly DirectoryEntry[],
-  what: What,
+  what: EntryKind,
   columns: readonly string[],
   known: KnownNames,
 ): Uint8Array {
@@ -80,7 +80,7 @@ export function fileOf(
   return Buffer.from(texts.join('\n'));
 }
 
-interface Exported {
+interface ExportedEntry {
   readonly dn: string;
   /** Pairs of column header and value. */
   readonly values: readonly (readonly [string, Uint8Array])[];
@@ -88,12 +88,14 @@ interface Exported {
 
 function exported(
   found: readonly DirectoryEntry[],
-  what: What,
+  what: EntryKind,
   columns: readonly string[],
   known: KnownNames,
-): Exported[] {
-  const titles = new Map([...EXPORTED[what], ...columns].map((name) => [name.toLowerCase(), name]));
-  for (const [name, title] of Object.entries(TITLES)) titles.set(name, title);
+): ExportedEntry[] {
+  const titles = new Map(
+    [...EXPORTED_ATTRIBUTES[what], ...columns].map((name) => [name.toLowerCase(), name]),
+  );
+  for (const [name, title] of Object.entries(HEADER_ALIASES)) titles.set(name, title);
   const entries = what === 'groups' ? withKnownMembers(found, known) : withMainAddresses(found);
   return entries.map(({ dn, attributes }) => ({
     dn,
@@ -106,8 +108,8 @@ function exported(
 }
 
 function withMainAddresses(entries: readonly DirectoryEntry[]): DirectoryEntry[] {
-  const ofTeams = teamAddresses(entries);
-  return entries.map((entry) => withMainAddress(entry, ofTeams));
+  const sharedAddresses = teamAddresses(entries);
+  return entries.map((entry) => withMainAddress(entry, sharedAddresses));
 }
 
 const textOf = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
@@ -126,15 +128,19 @@ function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> 
 }
 
 /** In proxyAddresses, `SMTP:` marks the primary address and `smtp:` the others. Other prefixes are not email addresses. */
-function withMainAddress({ dn, attributes }: DirectoryEntry, ofTeams: ReadonlySet<string>): DirectoryEntry {
-  const { mail: given = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
-  const isOfTeam = (value: Uint8Array): number => Number(ofTeams.has(textOf(value).toLowerCase()));
+function withMainAddress(
+  { dn, attributes }: DirectoryEntry,
+  sharedAddresses: ReadonlySet<string>,
+): DirectoryEntry {
+  const { mail: mailValues = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
+  const sharedRank = (value: Uint8Array): number => Number(sharedAddresses.has(textOf(value).toLowerCase()));
   // Attribute values are unordered (RFC 4511 §4.1.7). Sort team addresses last, so that they do not merge several users
   // into one.
-  const mail = given.length < 2 ? given : given.toSorted((a, b) => isOfTeam(a) - isOfTeam(b));
-  const written = proxyaddresses.map(textOf);
-  const main = written.filter((value) => value.startsWith('SMTP:'));
-  const aliases = written.filter((value) => value.startsWith('smtp:'));
+  const mail =
+    mailValues.length < 2 ? mailValues : mailValues.toSorted((a, b) => sharedRank(a) - sharedRank(b));
+  const proxyAddresses = proxyaddresses.map(textOf);
+  const main = proxyAddresses.filter((value) => value.startsWith('SMTP:'));
+  const aliases = proxyAddresses.filter((value) => value.startsWith('smtp:'));
   const addresses = [...main, ...mail.map((value) => `smtp:${textOf(value)}`), ...aliases];
   return {
     dn,
@@ -154,14 +160,17 @@ const MEMBERS = ['member', 'uniquemember'];
  * from another forest and ambiguous ones are kept and reported, because rules may refer to them.
  */
 function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): DirectoryEntry[] {
-  const own: OwnGroups = {
+  const listGroups: ListGroups = {
     byName: new Map(),
     byDn: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
     withDn: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
   };
   const isKnown = (value: Uint8Array): boolean => {
     const name = textOf(value);
-    return (foreignId(name) ?? findByDn(name, own, known) ?? findGroupByName(name, own, known)) !== null;
+    return (
+      (foreignId(name) ?? findByDn(name, listGroups, known) ?? findGroupByName(name, listGroups, known)) !==
+      null
+    );
   };
   return entries.map(({ dn, attributes }) => {
     const members = MEMBERS.map((name) => [name, (attributes[name] ?? []).filter(isKnown)] as const);

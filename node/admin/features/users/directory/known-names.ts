@@ -13,7 +13,7 @@ export interface KnownNames {
 }
 
 /** The groups in the list itself. Each key maps to the group's canonical name. */
-export interface OwnGroups {
+export interface ListGroups {
   /** By `entryKey` of names and addresses. */
   readonly byName: ReadonlyMap<string, string>;
   /** By `distinguishedKey`. */
@@ -22,7 +22,7 @@ export interface OwnGroups {
   readonly withDn: ReadonlySet<string>;
 }
 
-export interface Resolved {
+export interface ResolvedMembers {
   /** Users' addresses and groups' names. */
   readonly members: readonly string[];
   /** A warning for the operator. */
@@ -31,7 +31,7 @@ export interface Resolved {
 
 export const UNKNOWN_MEMBER = 'no user is known as';
 
-export const unknownMember = (name: string): Resolved => ({
+export const unknownMember = (name: string): ResolvedMembers => ({
   members: [],
   problem: `${UNKNOWN_MEMBER} ${name}; import the user list first`,
 });
@@ -40,7 +40,7 @@ const formatSample = (people: readonly string[]): string =>
   people.slice(0, 3).join(', ') + (people.length > 3 ? ', …' : '');
 
 /** For names that only the directory assigns: as on the server, everyone who has the name is a member. Null if nobody has it. */
-function allOf(name: string, people: readonly string[]): Resolved | null {
+function resolveToAll(name: string, people: readonly string[]): ResolvedMembers | null {
   if (people.length < 2) return people.length === 0 ? null : { members: people };
   return {
     members: people,
@@ -49,8 +49,8 @@ function allOf(name: string, people: readonly string[]): Resolved | null {
 }
 
 /** For names that anyone may have: an ambiguous one matches nobody. */
-function oneOf(name: string, people: readonly string[]): Resolved | null {
-  if (people.length < 2) return allOf(name, people);
+function resolveIfUnique(name: string, people: readonly string[]): ResolvedMembers | null {
+  if (people.length < 2) return resolveToAll(name, people);
   return {
     members: [],
     problem: `several users are named ${name} (${formatSample(people)}); none is included: identify the member by email address`,
@@ -58,39 +58,43 @@ function oneOf(name: string, people: readonly string[]): Resolved | null {
 }
 
 /** `key` is an `accountKey`, which never denotes a group (RFC 2307). Windows accounts are stored by their bare name. */
-export function findByAccount(key: string, known: KnownNames): Resolved | null {
+export function findByAccount(key: string, known: KnownNames): ResolvedMembers | null {
   const bare = key.slice('uid='.length);
-  return allOf(key, known.peopleNamed(key)) ?? oneOf(bare, known.peopleNamed(bare));
+  return resolveToAll(key, known.peopleNamed(key)) ?? resolveIfUnique(bare, known.peopleNamed(bare));
 }
 
 /** The group or user with exactly this DN, in any spelling. */
-export function findByDn(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
+export function findByDn(name: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers | null {
   const key = distinguishedKey(name);
-  const group = own.byDn.get(key);
+  const group = listGroups.byDn.get(key);
   if (group !== undefined) return { members: [group] };
   const people = known.peopleNamed(foreignId(name) ?? key);
-  return allOf(name, people.length > 0 ? people : known.peopleNamed(name));
+  return resolveToAll(name, people.length > 0 ? people : known.peopleNamed(name));
 }
 
 /**
  * A fallback for an unknown DN. Lists store groups by short name, so the DN may be a group that was not read, or a
  * service account with the same name as one.
  */
-export function findGroupByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
+export function findGroupByName(
+  name: string,
+  listGroups: ListGroups,
+  known: KnownNames,
+): ResolvedMembers | null {
   const common = commonName(name);
   if (!isDistinguishedName(name)) return null;
-  if (own.withDn.has(entryKey(common)))
+  if (listGroups.withDn.has(entryKey(common)))
     return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is a different entry` };
-  if (!own.byName.has(entryKey(common)) && !known.isGroup(common)) return null;
-  const group = own.byName.get(entryKey(common)) ?? common;
+  if (!listGroups.byName.has(entryKey(common)) && !known.isGroup(common)) return null;
+  const group = listGroups.byName.get(entryKey(common)) ?? common;
   return { members: [group], problem: `${name} was matched to the group ${group} by name only` };
 }
 
 /** Resolves a bare name, preferring a group, then an account, then a display name, which users may have chosen themselves. */
-export function findByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
+export function findByName(name: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers | null {
   const person =
-    findByAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(displayNameKey(name)));
-  const group = own.byName.get(entryKey(name)) ?? (known.isGroup(name) ? name : null);
+    findByAccount(accountKey(name), known) ?? resolveIfUnique(name, known.peopleNamed(displayNameKey(name)));
+  const group = listGroups.byName.get(entryKey(name)) ?? (known.isGroup(name) ? name : null);
   if (group === null) return person;
   return {
     members: [group],

@@ -32,25 +32,27 @@ export interface ParsedTable {
 const HEADER_SEARCH_ROWS = 30; // The header may follow other lines, such as the list's name and date.
 
 /** `wanted` holds the headers of additional columns to import. */
-export function parseTable(input: readonly TableRow[], wanted: readonly string[]): ParsedTable {
+export function parseTable(input: readonly TableRow[], extraColumns: readonly string[]): ParsedTable {
   // Windows PowerShell writes its object type first.
   const rows = input.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
-  const extraHeaders = new Set(wanted.map(normaliseHeader));
+  const extraHeaders = new Set(extraColumns.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>
     cells.map((title, index) => ({
       title: title.trim(),
       role: columnRoleOf(title, extraHeaders),
       index,
     }));
-  const at = rows.slice(0, HEADER_SEARCH_ROWS).findIndex(({ cells }) => isHeaderRow(columnsOf(cells)));
-  if (at < 0)
+  const headerIndex = rows
+    .slice(0, HEADER_SEARCH_ROWS)
+    .findIndex(({ cells }) => isHeaderRow(columnsOf(cells)));
+  if (headerIndex < 0)
     throw new AdminRefusal(
       'malformed',
       'No column has a header such as Mail or E-mail address or, for a list of groups, Group and Member.',
     );
-  const columns = columnsOf(rows[at]!.cells);
+  const columns = columnsOf(rows[headerIndex]!.cells);
   const problems: LineProblem[] = [];
-  const found = rows.slice(at + 1).flatMap(({ line, cells }): Row[] => {
+  const found = rows.slice(headerIndex + 1).flatMap(({ line, cells }): Row[] => {
     if (cells.every((cell) => cell.trim() === '')) return [];
     if (cells.slice(columns.length).some((cell) => cell.trim() !== '')) {
       problems.push({
@@ -60,7 +62,7 @@ export function parseTable(input: readonly TableRow[], wanted: readonly string[]
       return [];
     }
     for (const { title, index, role } of columns) {
-      if (role !== 'other' && isTypeName(cells[index] ?? '')) throw typeName(line, title, cells[index]!);
+      if (role !== 'other' && isTypeName(cells[index] ?? '')) throw typeNameError(line, title, cells[index]!);
     }
     return [{ line, cells: (...roles) => cellsOf(columns, cells, roles) }];
   });
@@ -76,7 +78,7 @@ const cellsOf = (columns: readonly Column[], cells: readonly string[], roles: re
     return text !== '' && roles.includes(role) ? [{ title, text }] : [];
   });
 
-const typeName = (line: number, title: string, cell: string): AdminRefusal =>
+const typeNameError = (line: number, title: string, cell: string): AdminRefusal =>
   new AdminRefusal(
     'malformed',
     `line ${line}: the column ${title} has ${cell} instead of its values. Join them in PowerShell: ` +

@@ -69,32 +69,36 @@ function planEntry(
   alsoSmime: boolean,
   atMs: number,
 ): Omit<PlannedEntry, 'name'> | null {
-  const plain = attributes.usercertificate ?? [];
-  const wanted = new Map(current.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
-  const has = new Set(plain.map(sha256));
-  const added = [...wanted].filter(([id]) => !has.has(id));
-  const removed = plain.filter((der) => isOurs(models, sha256(der), atMs) && !wanted.has(sha256(der)));
-  const files = attributes.usersmimecertificate ?? [];
-  const leaves = new Set(files.map(leafOf));
-  const newFiles = alsoSmime ? current.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
-  const oldFiles = files.filter((file) => isOurs(models, leafOf(file), atMs) && !wanted.has(leafOf(file)));
-  if (added.length + removed.length + newFiles.length + oldFiles.length === 0) return null;
+  const publishedCertificates = attributes.usercertificate ?? [];
+  const currentByHash = new Map(current.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
+  const publishedHashes = new Set(publishedCertificates.map(sha256));
+  const added = [...currentByHash].filter(([id]) => !publishedHashes.has(id));
+  const removed = publishedCertificates.filter(
+    (der) => isOurs(models, sha256(der), atMs) && !currentByHash.has(sha256(der)),
+  );
+  const publishedBundles = attributes.usersmimecertificate ?? [];
+  const leaves = new Set(publishedBundles.map(leafOf));
+  const newBundles = alsoSmime ? current.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
+  const obsoleteBundles = publishedBundles.filter(
+    (file) => isOurs(models, leafOf(file), atMs) && !currentByHash.has(leafOf(file)),
+  );
+  if (added.length + removed.length + newBundles.length + obsoleteBundles.length === 0) return null;
   // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
   // (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
-  const asFile = (item: KnownCertificate): Uint8Array => {
+  const asBundle = (item: KnownCertificate): Uint8Array => {
     const { certificate, chain } = ownCertificate(models, item, '');
     return certificatesOnly([certificate, ...chain]);
   };
   const values = [
     { attribute, add: added.map(([, der]) => der), remove: removed },
     // An octet string on all servers; OpenLDAP rejects `;binary` here.
-    { attribute: 'userSMIMECertificate', add: newFiles.map(asFile), remove: oldFiles },
+    { attribute: 'userSMIMECertificate', add: newBundles.map(asBundle), remove: obsoleteBundles },
   ].filter(({ add, remove }) => add.length + remove.length > 0);
   return {
     change: { dn, values },
-    added: [...new Set([...added.map(([id]) => id), ...newFiles.map(({ facts }) => facts.sha256)])],
-    removed: [...new Set([...removed.map(sha256), ...oldFiles.map(leafOf)])],
+    added: [...new Set([...added.map(([id]) => id), ...newBundles.map(({ facts }) => facts.sha256)])],
+    removed: [...new Set([...removed.map(sha256), ...obsoleteBundles.map(leafOf)])],
   };
 }
 

@@ -36,28 +36,32 @@ export function planImport(models: FileModels, request: ImportRequest): PlannedI
 }
 
 /** Never chooses a list that a synchronised directory maintains, since each would overwrite the other's data. */
-function listOfFile(models: FileModels, named: string, kind: ListKind): string {
-  if (named === '') {
-    const beside = `${kind} of files`;
-    return models.directory.list(beside)?.state.kind || maintainerOf(models, kind) ? beside : kind;
+function listOfFile(models: FileModels, requestedName: string, kind: ListKind): string {
+  if (requestedName === '') {
+    const alternativeName = `${kind} of files`;
+    return models.directory.list(alternativeName)?.state.kind || maintainerOf(models, kind)
+      ? alternativeName
+      : kind;
   }
-  const maintainer = maintainerOf(models, named);
-  if (maintainer === null) return named;
+  const maintainer = maintainerOf(models, requestedName);
+  if (maintainer === null) return requestedName;
   throw new AdminRefusal(
     'not-allowed',
-    `The directory ${maintainer} maintains the list ${named} and would overwrite this import. Choose another list name.`,
+    `The directory ${maintainer} maintains the list ${requestedName} and would overwrite this import. Choose another list name.`,
   );
 }
 
 /** The name of the directory that maintains the list. A directory without groups leaves its group list to files. */
 function maintainerOf({ directory, directories }: FileModels, list: string): string | null {
-  const isIt = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
+  const isThisList = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
   const known = directory.list(list);
   const last = known?.entries.size ? known.directory : null;
   const found = directories
     .all()
     .find(({ isStarted, settings: { name, peopleList, groupsList } }) =>
-      last === directoryKey(name) ? isIt(peopleList) || isIt(groupsList) : isStarted && isIt(peopleList),
+      last === directoryKey(name)
+        ? isThisList(peopleList) || isThisList(groupsList)
+        : isStarted && isThisList(peopleList),
     );
   return found?.settings.name ?? null;
 }
@@ -126,8 +130,8 @@ function previewOf(
 }
 
 function sampleOf(entries: readonly ListEntry[]): string | null {
-  for (const { name, also, attributes, groups } of entries) {
-    const found = [...Object.values(attributes).flat(), ...groups, ...also.map(withoutKind), name].find(
+  for (const { name, also: aliases, attributes, groups } of entries) {
+    const found = [...Object.values(attributes).flat(), ...groups, ...aliases.map(withoutKind), name].find(
       (text) => /[^\x00-\x7f]/.test(text),
     );
     if (found !== undefined) return found;
@@ -160,7 +164,7 @@ function importOutcome(
 ): Pick<ImportPreview, 'idleRules' | 'circles'> {
   // Ignore conditions that already matched nobody.
   const before = new Set(ruleWarnings(policy, directory.names()));
-  const idleRules = ruleWarnings(policy, later.names()).filter((doubt) => !before.has(doubt));
+  const idleRules = ruleWarnings(policy, later.names()).filter((warning) => !before.has(warning));
   return { idleRules, circles: later.cycles() };
 }
 

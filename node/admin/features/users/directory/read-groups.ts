@@ -18,15 +18,15 @@ import {
   findByName,
   findGroupByName,
   type KnownNames,
-  type OwnGroups,
-  type Resolved,
+  type ListGroups,
+  type ResolvedMembers,
   unknownMember,
 } from './known-names.ts';
 import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 import type { ReadEntries } from './read-users.ts';
 
 /** The columns that may name a group, in order of preference: users know `Board`, not `CN=Board,OU=Groups`. */
-const NAME_TITLES = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'distinguishedname'];
+const NAME_HEADERS = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'distinguishedname'];
 
 interface GroupRow {
   readonly row: Row;
@@ -39,30 +39,30 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
   const hasMembers = columns.some(({ role }) => role === 'members');
   const problems: LineProblem[] = [];
   const parentNames = groupNames();
-  const named = rows.map((row): GroupRow => {
+  const groupRows = rows.map((row): GroupRow => {
     // If there is a members column, the address belongs to the group.
     const cells = hasMembers ? row.cells('address', 'other-address') : [];
     return { row, group: groupOf(row), addresses: cells.flatMap(({ text }) => addressesIn(text).addresses) };
   });
-  const own = ownGroups(named);
+  const listGroups = indexGroups(groupRows);
   const groupAddressAliases = new Map<string, string[]>();
   const found = new Map<string, { name: string; groups: Map<string, string> }>();
-  const put = (name: string, group: string): void => {
+  const addMembership = (name: string, group: string): void => {
     const entry = found.get(entryKey(name)) ?? { name, groups: new Map() };
     found.set(entryKey(name), entry);
     entry.groups.set(entryKey(group), group);
   };
-  for (const { row, group, addresses } of named) {
+  for (const { row, group, addresses } of groupRows) {
     if (group === null) {
       problems.push({ line: row.line, message: 'names no group' });
       continue;
     }
     for (const address of addresses.filter((item) => item !== entryKey(group))) {
-      put(address, group);
+      addMembership(address, group);
       groupAddressAliases.set(address, [groupAddressKey(group)]);
     }
     for (const { text } of row.cells('member-of'))
-      for (const parent of parentNames.in(text, row.line)) put(group, parent);
+      for (const parent of parentNames.in(text, row.line)) addMembership(group, parent);
     for (const { title, text } of row.cells(hasMembers ? 'members' : 'address')) {
       if (/;range=\d+-\d+$/i.test(title))
         problems.push({
@@ -70,9 +70,9 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
           message: `contains only some of the members of ${group} (${title})`,
         });
       const resolved =
-        normaliseHeader(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, own, known);
+        normaliseHeader(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, listGroups, known);
       for (const { members, problem } of resolved) {
-        for (const member of members) put(member, group);
+        for (const member of members) addMembership(member, group);
         if (problem !== undefined) problems.push({ line: row.line, message: problem });
       }
     }
@@ -84,40 +84,41 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
   return { entries, problems: [...problems, ...parentNames.problems], withoutAddress: 0 };
 }
 
-function ownGroups(named: readonly GroupRow[]): OwnGroups {
-  const own = {
+function indexGroups(groupRows: readonly GroupRow[]): ListGroups {
+  const listGroups = {
     byName: new Map<string, string>(),
     byDn: new Map<string, string>(),
     withDn: new Set<string>(),
   };
-  for (const { row, group, addresses } of named) {
+  for (const { row, group, addresses } of groupRows) {
     if (group === null) continue;
-    for (const address of addresses) own.byName.set(address, group);
+    for (const address of addresses) listGroups.byName.set(address, group);
     for (const { title, text } of row.cells('known-as'))
-      if (!isDnHeader(title)) own.byName.set(entryKey(text), group);
+      if (!isDnHeader(title)) listGroups.byName.set(entryKey(text), group);
     for (const parent of row
       .cells('member-of')
       .flatMap(({ text }) => namesIn(text).filter(isDistinguishedName)))
-      if (!own.byDn.has(distinguishedKey(parent))) own.byDn.set(distinguishedKey(parent), commonName(parent));
+      if (!listGroups.byDn.has(distinguishedKey(parent)))
+        listGroups.byDn.set(distinguishedKey(parent), commonName(parent));
     const dnCells = [
       ...row.cells('group'),
       ...row.cells('known-as').filter(({ title }) => isDnHeader(title)),
     ];
     for (const dn of dnCells.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
-      own.byDn.set(distinguishedKey(dn), group);
-      own.withDn.add(entryKey(group));
+      listGroups.byDn.set(distinguishedKey(dn), group);
+      listGroups.withDn.add(entryKey(group));
     }
   }
   // Set last, so that one group's alias cannot shadow another group's name.
-  for (const { group } of named) if (group !== null) own.byName.set(entryKey(group), group);
-  return own;
+  for (const { group } of groupRows) if (group !== null) listGroups.byName.set(entryKey(group), group);
+  return listGroups;
 }
 
 function groupOf(row: Row): string | null {
   const [given] = row.cells('group');
   if (given) return commonName(oneLine(given.text));
   const names = row.cells('known-as');
-  const texts = NAME_TITLES.flatMap(
+  const texts = NAME_HEADERS.flatMap(
     (title) => names.find((name) => normaliseHeader(name.title) === title)?.text ?? [],
   );
   const [best] = texts;
@@ -126,27 +127,35 @@ function groupOf(row: Row): string | null {
   return commonName(oneLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
 }
 
-const accountsIn = (cell: string, known: KnownNames): Resolved[] =>
+const accountsIn = (cell: string, known: KnownNames): ResolvedMembers[] =>
   namesIn(cell).map((uid) => findByAccount(accountKey(uid), known) ?? unknownMember(uid));
 
-function membersIn(cell: string, own: OwnGroups, known: KnownNames): Resolved[] {
-  const resolved: Resolved[] = [];
+function membersIn(cell: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers[] {
+  const resolved: ResolvedMembers[] = [];
   // A line that is a known DN is not split, whatever separators it contains.
   const rest = cell.split('\n').map((line) => {
-    const whole = line.includes('=') ? findByDn(oneLine(line), own, known) : null;
+    const whole = line.includes('=') ? findByDn(oneLine(line), listGroups, known) : null;
     if (whole) resolved.push(whole);
     return whole ? '' : line;
   });
-  return [...resolved, ...namesIn(rest.join('\n')).flatMap((name) => resolveMember(name, own, known))];
+  return [...resolved, ...namesIn(rest.join('\n')).flatMap((name) => resolveMember(name, listGroups, known))];
 }
 
-function resolveMember(name: string, own: OwnGroups, known: KnownNames): Resolved | Resolved[] {
+function resolveMember(
+  name: string,
+  listGroups: ListGroups,
+  known: KnownNames,
+): ResolvedMembers | ResolvedMembers[] {
   if (/^uid=[^,]*$/i.test(name))
     return findByAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
   if (isDirectoryName(name))
-    return findByDn(name, own, known) ?? findGroupByName(name, own, known) ?? unknownMember(commonName(name));
-  if (!name.includes('@')) return findByName(name, own, known) ?? unknownMember(name);
-  const group = own.byName.get(entryKey(name));
+    return (
+      findByDn(name, listGroups, known) ??
+      findGroupByName(name, listGroups, known) ??
+      unknownMember(commonName(name))
+    );
+  if (!name.includes('@')) return findByName(name, listGroups, known) ?? unknownMember(name);
+  const group = listGroups.byName.get(entryKey(name));
   if (group !== undefined) return { members: [group] };
   const { addresses, wrong } = addressesIn(name);
   return [{ members: addresses }, ...wrong.map(unknownMember)];

@@ -35,9 +35,11 @@ function readWholeDirectory(table: ParsedTable): ReadEntries | null {
   const members = readGroups({ ...table, rows }, namesOf(people.entries));
   const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
   const groupsOf = (key: string): readonly string[] => groups.get(key) ?? [];
-  const taken = new Set(people.entries.flatMap(({ name, also }) => [name, ...also]));
-  const ofGroups = members.entries.filter((item) => isGroupAddress(item) && !taken.has(item.name));
-  const entries = [...people.entries, ...ofGroups].map((person) => ({
+  const userAddresses = new Set(people.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
+  const groupAddresses = members.entries.filter(
+    (item) => isGroupAddress(item) && !userAddresses.has(item.name),
+  );
+  const entries = [...people.entries, ...groupAddresses].map((person) => ({
     ...person,
     groups: withAncestorGroups([...person.groups, ...groupsOf(entryKey(person.name))], groupsOf),
   }));
@@ -53,8 +55,8 @@ function readWholeDirectory(table: ParsedTable): ReadEntries | null {
 
 function namesOf(people: readonly ListEntry[]): KnownNames {
   const names = new Map<string, string[]>();
-  for (const { name, also } of people)
-    for (const other of also) names.set(other, [...(names.get(other) ?? []), name]);
+  for (const { name, also: aliases } of people)
+    for (const other of aliases) names.set(other, [...(names.get(other) ?? []), name]);
   return { peopleNamed: (key) => names.get(entryKey(key)) ?? [], isGroup: () => false };
 }
 
@@ -91,11 +93,15 @@ export function readList({ bytes, encoding, columns }: ListFile, known: KnownNam
 }
 
 /** `rows` starts with the header row. */
-export function readRows(rows: readonly TableRow[], wanted: readonly string[], known: KnownNames): ReadRows {
-  const table = parseTable(rows, wanted);
-  const whole = table.columns.some(({ role }) => role === 'members') ? readWholeDirectory(table) : null;
-  const kind = whole ? 'people' : kindOf(table);
-  const read = whole ?? (kind === 'people' ? readUsers(table) : readGroups(table, known));
+export function readRows(
+  rows: readonly TableRow[],
+  extraColumns: readonly string[],
+  known: KnownNames,
+): ReadRows {
+  const table = parseTable(rows, extraColumns);
+  const fullExport = table.columns.some(({ role }) => role === 'members') ? readWholeDirectory(table) : null;
+  const kind = fullExport ? 'people' : kindOf(table);
+  const read = fullExport ?? (kind === 'people' ? readUsers(table) : readGroups(table, known));
   if (read.entries.length === 0)
     throw new AdminRefusal(
       'malformed',

@@ -11,7 +11,7 @@ import type {
 } from '#node/platform/fetch/port.ts';
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
 import { accountKind, KIND_ATTRIBUTES } from './account-kind.ts';
-import { EXPORTED, fileOf } from './exported-entries.ts';
+import { EXPORTED_ATTRIBUTES, fileOf } from './exported-entries.ts';
 import type { KnownNames } from './known-names.ts';
 
 export interface ServerRequest {
@@ -93,7 +93,7 @@ export async function searchServer(
   if (typeof base !== 'string') return base;
   const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
-    ...[...EXPORTED[what], ...INTERNAL_ATTRIBUTES[what], ...extraAttributes],
+    ...[...EXPORTED_ATTRIBUTES[what], ...INTERNAL_ATTRIBUTES[what], ...extraAttributes],
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
   const result = await fetch.searchDirectory({
@@ -112,8 +112,8 @@ export async function searchServer(
     scope: 'sub',
     inPages: entriesMax === undefined,
   } as const;
-  const read = await withPrimaryGroups(people, (filter, wanted) =>
-    fetch.searchDirectory({ ...groups, filter, attributes: wanted }),
+  const read = await withPrimaryGroups(people, (filter, requestedAttributes) =>
+    fetch.searchDirectory({ ...groups, filter, attributes: requestedAttributes }),
   );
   return read.kind === 'ok' ? { ...result, entries: read.entries } : read;
 }
@@ -139,8 +139,8 @@ export async function searchCertificates(
       filter: `(&${people}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
       attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...extraAttributes],
     });
-  const whole = await search('');
-  if (whole.kind !== 'too-large') return whole;
+  const unsplitResult = await search('');
+  if (unsplitResult.kind !== 'too-large') return unsplitResult;
   const parts = FIRST_CHARACTERS.map((first) => `(mail=${first}*)`);
   const entries = new Map<string, DirectoryEntry>();
   for (const part of [...parts, `(!(|${parts.join('')}))`]) {

@@ -34,7 +34,7 @@ export function userView(
   facts: PersonFacts,
   lookups: readonly DirectoryFacts[],
 ): PersonView {
-  const ways = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
+  const groupPaths = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
   const sources: PersonSource[] = [
     ...directory.listsWith(addresses).map(({ list, person }) => {
       return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
@@ -46,7 +46,7 @@ export function userView(
   ];
   return {
     ...facts,
-    ways: facts.groups.map((name) => ways.get(name) ?? { name, through: null }),
+    ways: facts.groups.map((name) => groupPaths.get(name) ?? { name, through: null }),
     sources,
     rules: [...policy.allInForce()].flatMap(({ book }) => userConditions(book, facts)),
   };

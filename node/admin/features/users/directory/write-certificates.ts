@@ -58,8 +58,8 @@ export async function writePlanned(
 }
 
 async function planned(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
-  const wanted = { ...request, what: 'people', columns: [], follow: [] } as const;
-  const result = await searchServer(deps.fetch, wanted, CERTIFICATE_ATTRIBUTES);
+  const searchRequest = { ...request, what: 'people', columns: [], follow: [] } as const;
+  const result = await searchServer(deps.fetch, searchRequest, CERTIFICATE_ATTRIBUTES);
   if (result.kind !== 'ok') throw directoryRefusal(result);
   return planCertificates(deps.models, result.entries, request.alsoSmime, atMs);
 }

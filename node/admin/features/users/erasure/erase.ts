@@ -59,21 +59,33 @@ export async function executeErasure(
     // Another gateway has finished it, so any data found now is newer.
     if (!mayBegin && !deps.models.erasures.lastOf(address)?.underWay) return;
     const { goes, remains } = await findPersonalData(deps, address);
-    const now = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
-    const found = { address, goes, remains: [...remains, ...(known ?? [])], at: now.atMs };
-    const all = await perform(deps, erasureDecider, stream, { type: 'BeginErasure', ...found }, now);
-    if (all === null) return;
+    const roundActor = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
+    const found = { address, goes, remains: [...remains, ...(known ?? [])], at: roundActor.atMs };
+    const recorded = await perform(
+      deps,
+      erasureDecider,
+      stream,
+      { type: 'BeginErasure', ...found },
+      roundActor,
+    );
+    if (recorded === null) return;
     if (round > 0 && countsOf(goes).length === 0) {
-      await closePdfMailboxes(deps, address, all.goes);
-      const statement = statementOf(countsOf(all.goes), all.remains);
-      await perform(deps, erasureDecider, stream, { type: 'EndErasure', statement, at: now.atMs }, now);
+      await closePdfMailboxes(deps, address, recorded.goes);
+      const statement = statementOf(countsOf(recorded.goes), recorded.remains);
+      await perform(
+        deps,
+        erasureDecider,
+        stream,
+        { type: 'EndErasure', statement, at: roundActor.atMs },
+        roundActor,
+      );
       return;
     }
     // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
-    const due = { ...goes, 'data-key': all.goes['data-key'] ?? [] };
-    const step = steps(deps, address, all.goes);
+    const toErase = { ...goes, 'data-key': recorded.goes['data-key'] ?? [] };
+    const step = steps(deps, address, recorded.goes);
     for (const kind of ERASED_KINDS)
-      for (const id of due[kind] ?? []) await step[kind](id, stepOf(now, `${kind}|${id}`));
+      for (const id of toErase[kind] ?? []) await step[kind](id, stepOf(roundActor, `${kind}|${id}`));
     await wait(SETTLE_MS);
   }
   throw new AdminRefusal(
@@ -85,7 +97,7 @@ export async function executeErasure(
 type Step = (id: string, by: Actor) => Promise<unknown>;
 
 /** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
-function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKind, Step> {
+function steps(deps: EraseDeps, address: string, recorded: Erasable): Record<ErasedKind, Step> {
   const { ledger, models, keys } = deps;
   const at = deps.nowMs();
   const run = <C, E extends { readonly type: string }, S, R extends string>(
@@ -145,7 +157,7 @@ function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKi
       };
       await run(peopleListDecider, peopleListStream(list), { type: 'ImportPeopleList', ...change, at }, by);
     },
-    'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: all['private-key'] ?? [] }),
+    'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: recorded['private-key'] ?? [] }),
   };
 }
 

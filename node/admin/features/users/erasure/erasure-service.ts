@@ -108,17 +108,21 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
   await awaitReadModels(deps);
   const [{ goes, remains }, waiting] = await Promise.all([
     findPersonalData(deps, address),
-    waitingOf(deps, address),
+    pendingMailOf(deps, address),
   ]);
   const { directory } = deps.models;
-  const { present, former } = directory.addressesOfAccount(address);
-  const others = new Set([...directory.addressesOf(address), ...present, ...former].map(addressKey));
+  const { present: currentAddresses, former: formerAddresses } = directory.addressesOfAccount(address);
+  const others = new Set(
+    [...directory.addressesOf(address), ...currentAddresses, ...formerAddresses].map(addressKey),
+  );
   others.delete(address);
-  const mayWait = waiting.mails + waiting.silent.length > 0;
+  const mayHavePendingMail = waiting.mails + waiting.silent.length > 0;
   return {
     ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
     isPossible: hasErasableData({ goes, remains }) || Boolean(deps.models.erasures.lastOf(address)?.underWay),
-    remains: mayWait ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }] : remains,
+    remains: mayHavePendingMail
+      ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }]
+      : remains,
   };
 }
 
@@ -132,7 +136,7 @@ function consequencesOf(goes: Erasable): Consequence[] {
   return follows.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
 }
 
-async function waitingOf({ queue }: ErasureDeps, address: string): Promise<ErasurePreview['waiting']> {
+async function pendingMailOf({ queue }: ErasureDeps, address: string): Promise<ErasurePreview['waiting']> {
   const lists = await Promise.all([
     queue.heldEverywhere(heldQuerySchema.parse({ search: address })),
     queue.queuedEverywhere(queuedQuerySchema.parse({ search: address })),

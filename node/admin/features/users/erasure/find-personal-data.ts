@@ -49,7 +49,7 @@ function personalKeys(models: ReadModels, address: string): PersonalKeys {
   }
   addCertificates(models, address, found);
   for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.ofAddress(address)) {
-    const others = othersNamed(models, facts.addresses, address, firstPosition);
+    const others = otherAddressesIn(models, facts.addresses, address, firstPosition);
     const assigned = assignedElsewhere(models, `openpgp/${fingerprint}`, address);
     if (status === 'revoked' || status === 'distrusted') found.counts.blocked += 1;
     else if (others.length + assigned.length > 0) found.counts.shared += 1;
@@ -63,7 +63,7 @@ function addCertificates(models: ReadModels, address: string, found: PersonalKey
   for (const { facts, status, trust, origin, firstPosition } of models.certificates.withAddress(address)) {
     const { sha256, addresses, usages } = facts;
     if (usages.includes('ca') || inDirectory.includes(sha256)) continue;
-    const others = othersNamed(models, addresses, address, firstPosition);
+    const others = otherAddressesIn(models, addresses, address, firstPosition);
     const assigned = assignedElsewhere(models, `smime/${sha256}`, address);
     const hasKey = (owners: readonly string[]): boolean =>
       ownKeyFor(models, { ...facts, addresses: owners }) !== null;
@@ -79,7 +79,7 @@ function addCertificates(models: ReadModels, address: string, found: PersonalKey
 }
 
 /** Ignores addresses erased since the key arrived; otherwise a key with two addresses could never be erased. */
-function othersNamed(
+function otherAddressesIn(
   models: ReadModels,
   addresses: readonly string[],
   address: string,
@@ -113,10 +113,10 @@ export async function findPersonalData(deps: FindDeps, address: string): Promise
     .filter(({ recipient }) => recipient === address)
     .flatMap(({ sender, passwords: all }) => all.map(({ version }) => `${version} ${sender}`));
   const hasMailbox = models.webmail.account(address).opened > 0;
-  const only = (holds: boolean): string[] => (holds ? [address] : []);
+  const addressIf = (applies: boolean): string[] => (applies ? [address] : []);
   const all: Record<ErasedKind, readonly string[]> = {
-    seat: only(hasSeat),
-    request: only(models.externalIssuing.requestOf(address).status !== 'none'),
+    seat: addressIf(hasSeat),
+    request: addressIf(models.externalIssuing.requestOf(address).status !== 'none'),
     deputy: [...models.deputies.all()]
       .filter(
         (item) => item.until > deps.nowMs() && [item.address, item.deputy].map(addressKey).includes(address),
@@ -127,21 +127,21 @@ export async function findPersonalData(deps: FindDeps, address: string): Promise
     certificate: keys.certificates,
     'openpgp-key': keys.openPgpKeys,
     'private-key': keys.privateKeys.map(({ facts }) => facts.keyId),
-    profile: only(models.partners.ofAddress(address).address !== null),
+    profile: addressIf(models.partners.ofAddress(address).address !== null),
     'pdf-password': passwords,
-    mailbox: only(hasMailbox),
+    mailbox: addressIf(hasMailbox),
     'list-row': models.directory
       .lists()
       .filter(({ directory, entries }) => directory === null && entries.has(entryKey(address)))
       .map(({ name }) => name),
-    'data-key': await subjectsOf(deps, address, keys, passwords.length > 0 || hasMailbox),
+    'data-key': await dataKeySubjects(deps, address, keys, passwords.length > 0 || hasMailbox),
   };
   const goes = Object.fromEntries(Object.entries(all).filter(([, ids]) => ids.length > 0));
-  return { goes, remains: await remainsOf(deps, address, keys, goes) };
+  return { goes, remains: await findRetainedData(deps, address, keys, goes) };
 }
 
 /** A subject that seals something is included even if this gateway's vault does not have it yet. */
-async function subjectsOf(
+async function dataKeySubjects(
   { ledger }: ServiceDeps,
   address: string,
   { privateKeys }: PersonalKeys,
@@ -154,7 +154,7 @@ async function subjectsOf(
   return [...subjects];
 }
 
-async function remainsOf(
+async function findRetainedData(
   deps: FindDeps,
   address: string,
   keys: PersonalKeys,
@@ -162,17 +162,17 @@ async function remainsOf(
 ): Promise<Remaining[]> {
   const { models, settings, ledger } = deps;
   const remains: Remaining[] = [];
-  const addRemaining = (kind: RemainingKind, holds: boolean): void =>
-    void (holds && remains.push({ kind, count: 0, names: [] }));
-  const counted = (kind: RemainingKind, count: number, names: readonly string[] = []): void =>
+  const addRemaining = (kind: RemainingKind, applies: boolean): void =>
+    void (applies && remains.push({ kind, count: 0, names: [] }));
+  const addCounted = (kind: RemainingKind, count: number, names: readonly string[] = []): void =>
     void (count > 0 && remains.push({ kind, count, names }));
   const isCluster = (await deps.cluster.view()).mode !== 'single';
   const hasSecrets = goes['data-key'] !== undefined;
   addRemaining('log', true);
   addRemaining('backups', true);
   // Each gateway in a cluster has its own settings, so report the maximum.
-  counted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
-  counted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
+  addCounted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
+  addCounted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
   addRemaining('memory', hasSecrets);
   addRemaining('cluster', isCluster && hasSecrets);
   addRemaining(
@@ -185,25 +185,25 @@ async function remainsOf(
     const uris = Object.values(facts.resident ?? {});
     return uris.length > 0 ? uris : [facts.keyId];
   });
-  counted('hsm-key', hsmKeys.length, [...new Set(hsmLocations)]);
+  addCounted('hsm-key', hsmKeys.length, [...new Set(hsmLocations)]);
   let exported = 0;
   for (const { facts } of keys.privateKeys) {
     const events = await ledger.readStream(exportStream(facts.keyId));
     if (events.some(({ kind }) => kind === 'PrivateKeyExported')) exported += 1;
   }
-  counted('exported-key', Math.min(keys.privateKeys.length, exported + keys.counts.imported));
-  counted('shared-key', keys.counts.shared);
-  counted('blocked-key', keys.counts.blocked);
-  counted('foreign-certificate', keys.counts.foreign);
-  counted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
-  const directories = listsThatStay(models, address);
-  counted('directory', directories.length, directories);
+  addCounted('exported-key', Math.min(keys.privateKeys.length, exported + keys.counts.imported));
+  addCounted('shared-key', keys.counts.shared);
+  addCounted('blocked-key', keys.counts.blocked);
+  addCounted('foreign-certificate', keys.counts.foreign);
+  addCounted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
+  const directories = retainedLists(models, address);
+  addCounted('directory', directories.length, directories);
   addRemaining('rules', isInRules(models, address));
   return remains;
 }
 
 /** The lists of synchronised directories, and those in which the address is another entry's alias. */
-function listsThatStay({ directory }: ReadModels, address: string): string[] {
+function retainedLists({ directory }: ReadModels, address: string): string[] {
   const others = directory.peopleNamed(address).filter((name) => name !== entryKey(address));
   const stays = directory.lists().filter(({ directory: from, entries }) => {
     return others.some((name) => entries.has(name)) || (from !== null && entries.has(entryKey(address)));

@@ -167,11 +167,11 @@ export function usersService(deps: ServiceDeps) {
       by: Actor,
     ) {
       const canonical = domainOf(domain);
-      const chosen = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
+      const organisationName = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
       const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
       await changeDomain(
         domain,
-        { type: 'AddMailDomain', domain: canonical, settings, organisation: chosen },
+        { type: 'AddMailDomain', domain: canonical, settings, organisation: organisationName },
         by,
       );
     },

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { FoldCache, type Folding } from '#node/admin/features/audit/log/fold-cache.ts';
+import { FoldCache, type FoldTask } from '#node/admin/features/audit/log/fold-cache.ts';
 import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
 import { pastService } from '#node/admin/features/audit/log/past-service.ts';
 import type { PastView } from '#node/admin/features/audit/log/past-types.ts';
@@ -138,7 +138,7 @@ describe('cached folds', () => {
   function counted() {
     const happened: string[] = [];
     const fold =
-      (name: string, end?: Promise<void>): Folding<string> =>
+      (name: string, end?: Promise<void>): FoldTask<string> =>
       async (tell) => {
         happened.push(`fold ${name}`);
         tell({ done: 1, total: 2 });

@@ -6,15 +6,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
-import { buildTrace, idOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import {
-  foundByTerms,
+  matchesSearch,
   type TraceMatches,
   type TraceSearch,
 } from '#node/admin/features/mail/messages/trace-search.ts';
-import { LEFT_AS, type LeftAs, termOf } from '#node/admin/features/mail/messages/trace-terms.ts';
+import {
+  PROTECTION_KINDS,
+  type ProtectionKind,
+  termOf,
+} from '#node/admin/features/mail/messages/trace-terms.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -43,13 +47,13 @@ describe('the trace index', () => {
     await rm(layout.root, { recursive: true, force: true });
   });
   const found = async (over: Partial<TraceSearch>): Promise<string[]> =>
-    (await index.find({ ...ALL, ...over })).moments.map(idOf);
+    (await index.find({ ...ALL, ...over })).moments.map(spoolIdOfTimeKey);
   async function walk(over: Partial<TraceSearch>): Promise<string[]> {
     const seen: string[] = [];
     let before: string | null = null;
     do {
       const page: TraceMatches = await index.find({ ...ALL, ...over, before });
-      seen.push(...page.moments.map(idOf));
+      seen.push(...page.moments.map(spoolIdOfTimeKey));
       before = page.next;
     } while (before !== null);
     return seen;
@@ -110,10 +114,14 @@ describe('the trace index', () => {
   });
 
   it('finds every message of which a copy was sent unencrypted, for any reason', () => {
-    const isFound = (...ways: LeftAs[]): boolean =>
-      foundByTerms({ ...ALL, left: 'unencrypted' }, MAIL_ID, new Set(ways.map((way) => termOf('left', way))));
+    const isFound = (...ways: ProtectionKind[]): boolean =>
+      matchesSearch(
+        { ...ALL, left: 'unencrypted' },
+        MAIL_ID,
+        new Set(ways.map((way) => termOf('left', way))),
+      );
     assert.deepEqual(
-      LEFT_AS.filter((way) => isFound(way)),
+      PROTECTION_KINDS.filter((way) => isFound(way)),
       ['signed', 'clear', 'untouched'],
     );
     assert.ok(isFound('smime', 'signed'));

@@ -1,7 +1,7 @@
 /** Searching the traces of all gateways: merged by time and paginated, with a report of which gateways responded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { buildTrace, momentOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, timeKeyOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
   type ClusterTraces,
   clusterTraces,
@@ -43,7 +43,7 @@ function source(
   const { state, before, limit, isOldestFirst } = question;
   const fits = Object.entries(mails)
     .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
-    .map(([id, parts]) => momentOf(parts, id))
+    .map(([id, parts]) => timeKeyOf(parts, id))
     .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
     .sort();
   if (!isOldestFirst) fits.reverse();

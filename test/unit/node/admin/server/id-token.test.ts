@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { discover, personOf } from '#node/admin/features/access/operators/oidc-client.ts';
+import { completeAuthorization, discover } from '#node/admin/features/access/operators/oidc-client.ts';
 import { openTicket, sealSecret, sealTicket } from '#node/admin/features/access/operators/sealed-values.ts';
 import { demoSignIn } from '../../../../support/node/admin/server/demo-sign-in.ts';
 
@@ -41,7 +41,7 @@ async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey)
   const secret = await sealSecret(demo, 'secret');
   const provider = { issuer: ISSUER, clientId: 'sealgate', secret, rolesClaim: '', trust: '' } as Provider;
   const configuration = await discover({ ...demo, fetch: { exchange } }, provider);
-  return (await personOf(configuration, provider, '?code=c&state=s', CHECKS)).subject;
+  return (await completeAuthorization(configuration, provider, '?code=c&state=s', CHECKS)).subject;
 }
 
 describe('an ID token', () => {

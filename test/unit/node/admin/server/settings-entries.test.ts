@@ -6,7 +6,7 @@ import {
   entriesOf,
   MANAGING_ROLES,
 } from '#node/admin/features/system/settings/settings-entries.ts';
-import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
+import { createFinding, type Finding } from '#node/admin/features/system/setup/findings.ts';
 import { settingsFromAnswers } from '#node/admin/features/system/setup/setup-plan.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
 
@@ -50,6 +50,6 @@ describe('the first-run answers', () => {
 
   it('are validated with the same messages in the admin UI and the CLI', () => {
     for (const [code, text] of Object.entries(texts.setup.finding))
-      assert.equal(found(code as Finding['code'], '{{name}}', '{{detail}}').text, text);
+      assert.equal(createFinding(code as Finding['code'], '{{name}}', '{{detail}}').text, text);
   });
 });

@@ -13,10 +13,10 @@ import {
   upgradeDecider,
 } from '#domain/cluster/upgrade.ts';
 import {
-  byGateway,
   type DrainDeps,
   drainFor,
   endOwnDrain,
+  gatewayActor,
 } from '#node/admin/features/system/upgrade/upgrade-drain.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -46,7 +46,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     others: { drain: async () => ({ draining: true, left: 0 }) },
   } as unknown as DrainDeps;
   const record = (command: UpgradeCommand) =>
-    perform(parts, upgradeDecider, UPGRADE_STREAM, command, byGateway(parts, 'b'));
+    perform(parts, upgradeDecider, UPGRADE_STREAM, command, gatewayActor(parts, 'b'));
   await record({
     type: 'BeginUpgrade',
     version: '2',
