@@ -87,7 +87,7 @@ export const adminRouter = router({
   network: networkRouter,
   system: systemRouter,
   dkim: dkimRouter,
-  door: connectionRulesRouter, // legacy name
+  door: connectionRulesRouter, // legacy name for the connection rules
   settings: settingsRouter,
   setup: setupRouter,
   operators: operatorsRouter,
@@ -100,7 +100,7 @@ export const adminRouter = router({
   devices: devicesRouter,
   cluster: clusterRouter,
   upgrade: upgradeRouter,
-  keyHome: masterKeyRouter, // legacy name
+  keyHome: masterKeyRouter, // legacy name for the master key store
   mailbox: mailboxRouter,
   webmail: webmailRouter,
 });

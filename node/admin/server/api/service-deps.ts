@@ -1,4 +1,7 @@
-/** What every service depends on (read models, the ledger, other processes), and how it executes commands. */
+/**
+ * What every service depends on (read models, the ledger, other processes), and how it executes commands. A decider is
+ * a pure function that turns a command and a stream's state into events, or refuses the command.
+ */
 
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

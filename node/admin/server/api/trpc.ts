@@ -144,7 +144,7 @@ const withLogLine = t.middleware(async ({ path, ctx, next }) => {
   return result;
 });
 
-/** Runs before `withMoment`, so that an export from the past is recorded in the present. */
+/** Runs before `withPastView`, so that an export from the past is recorded in the present. */
 const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
   const result = await next();
   if (!result.ok || typeof meta?.discloses !== 'object' || !('type' in meta.discloses)) return result;

@@ -1,13 +1,24 @@
-/** Reads approval requests and the approval policy from the read models, and changes them through their deciders. */
+/**
+ * Reads approval requests and the approval policy from the read models, and changes them through their deciders. An
+ * `act` is a kind of action that can require a second operator's approval; `about` holds the details that the approver
+ * sees.
+ */
 
-import { APPROVABLE_ACTIONS, APPROVAL_POLICY_STREAM, approvalPolicyDecider, mayApprove, type ChosenAct, type GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
+import {
+  APPROVABLE_ACTIONS,
+  APPROVAL_POLICY_STREAM,
+  approvalPolicyDecider,
+  type ChosenAct,
+  type GuardedAct,
+  mayApprove,
+} from '#domain/admin/approvals/approval-policy.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { type AccessRules } from '#node/admin/server/api/access-rules.ts';
-import { type Actor } from '#node/admin/server/api/admin-request.ts';
-import { type KnownApproval } from '#projections/approvals.ts';
+import type { KnownApproval } from '#projections/approvals.ts';
 import { withApproval } from './require-approval.ts';
 
 export interface ApprovalRow {

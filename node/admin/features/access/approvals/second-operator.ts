@@ -5,10 +5,10 @@
  * The local command line needs no approval: its user has access to the data folder and may be the only operator left.
  */
 
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
-import { type AdminContext } from '#node/admin/server/api/context.ts';
-import { type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
 
 interface ApproverCredentials {
   readonly name: string;

@@ -1,6 +1,6 @@
 /**
  * Client for the identity provider: OpenID Connect Core 1.0 §3.1 authorization code flow with PKCE (RFC 7636), state
- * and nonce.
+ * and nonce. `page` is the origin of the admin UI.
  *
  * All requests go through the `fetch` process; the ID token's signature is verified here. The library is loaded on
  * first use. Functions reject with the underlying error, which `problemOf` formats as one line.

@@ -1,6 +1,7 @@
 /**
  * The two steps of signing in through the identity provider. Between them the browser holds a sealed ticket, so the
- * provider's response is useless in another browser and any gateway can accept it.
+ * provider's response is useless in another browser and any gateway can accept it. `page` is the origin of the admin
+ * UI.
  */
 import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';

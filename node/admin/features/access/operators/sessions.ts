@@ -1,5 +1,7 @@
 /**
- * Operator sessions as this gateway knows them: those in the event log, plus pending events from the outbox.
+ * Operator sessions as this gateway knows them: those in the event log, plus pending events from the outbox. A
+ * session's `stamp` is a digest of the account at sign-in, and its `generation` is the version of the operator's second
+ * factors.
  *
  * A session ends on idle timeout, on absolute timeout and on sign-out. It also ends when the account changes. That
  * needs no event, because each request compares the session with the current account.

@@ -1,4 +1,7 @@
-/** Procedures with which operators manage their own 2FA. Every change needs recent authentication, regardless of the policy. */
+/**
+ * Procedures with which operators manage their own 2FA. Every change needs recent authentication, regardless of the
+ * policy. `keeps` names the caller's session, which stays open when a change of factors ends the others.
+ */
 
 import { z } from 'zod';
 import {

@@ -1,4 +1,7 @@
-/** Users, mail domains and PDF passwords as seen and changed by one organisation's operators. */
+/**
+ * Users, mail domains and PDF passwords as seen and changed by one organisation's operators. A pair is one sender and
+ * one recipient, who share a PDF password.
+ */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';

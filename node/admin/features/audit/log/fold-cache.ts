@@ -1,4 +1,7 @@
-/** Cache for slow, memory-hungry folds of the event log. One fold runs at a time, and a few results are kept while in use. */
+/**
+ * Cache for slow, memory-hungry folds of the event log. One fold runs at a time, and a few results are kept while in
+ * use. A fold replays events to rebuild the read models as they were at some point.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
@@ -37,7 +40,7 @@ export class FoldCache<T> {
   #onRelease = (): void => {};
   #isStopped = false;
 
-  /** `keptMax` is the number of folds in memory at once, including the running one. */
+  /** `capacity` is the number of folds in memory at once, including the running one. */
   constructor(capacity: number) {
     this.#capacity = capacity;
   }

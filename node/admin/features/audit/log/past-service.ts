@@ -1,6 +1,7 @@
 /**
  * Time travel: a second set of admin services, built over a past state of the event log
- * (docs/development/adr/0017-time-travel.md).
+ * (docs/development/adr/0017-time-travel.md). A moment is a time or an event log position; a fold rebuilds the read
+ * models by replaying the events up to it.
  */
 
 import { stringify } from 'yaml';
@@ -134,7 +135,7 @@ export function pastService(
   };
 }
 
-/** Runs `use` with a new fold, whose certificates are kept in an unlinked file until `dropTexts` is called. */
+/** Runs `use` with a new fold, whose certificates are kept in an unlinked file until `discardCertificateFile` is called. */
 function foldTask<T>(
   { ledger, layout }: PastDeps,
   use: (fold: LogFold, discardCertificateFile: () => void) => Promise<FoldResult<T>>,

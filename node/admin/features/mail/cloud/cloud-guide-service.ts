@@ -1,19 +1,22 @@
-/** The setup guide for a cloud mail server, built from the event log and the traces of all gateways. */
+/**
+ * The setup guide for a cloud mail server, built from the event log and the traces of all gateways. The secret words
+ * are shared secrets that the cloud service's mail flow rules put in, or expect in, a message header.
+ */
 
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
+import { type ExchangeSetup, supportRequest, testKeyword } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
-import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
-import { googleSteps, type GoogleStep } from '#domain/mail/cloud-setup/google-steps.ts';
+import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
+import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { CloudService } from './cloud-service.ts';
 import { requireCloudServer } from './cloud-tests.ts';
-import { supportRequest, testKeyword, type ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
-import { type CloudKind, type KnownCloudServer, type WordUse } from '#domain/mail/cloud/cloud-server.ts';
-import { type CloudService } from './cloud-service.ts';
-import { type ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { type MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
 
 export interface CloudGuide {
   readonly kind: CloudKind;

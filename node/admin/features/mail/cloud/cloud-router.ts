@@ -1,9 +1,19 @@
 /** Procedures for cloud mail servers. */
+
+import { z } from 'zod';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
-import { actorOf, change, forwardTo, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
-import { z } from 'zod';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
 

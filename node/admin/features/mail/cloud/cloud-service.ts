@@ -1,13 +1,31 @@
-/** Reads cloud mail servers from the read model and changes them through their decider. Secrets are encrypted by `keys`. */
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { TOKEN_USES, cloudServerDecider, cloudServerStream, returnBlocker, type CloudServerCommand, type CloudTest, type CloudToken, type WordUse } from '#domain/mail/cloud/cloud-server.ts';
-import { X509Certificate, createHash, createPrivateKey, randomInt } from 'node:crypto';
-import { cloudTests, requireCloudServer } from './cloud-tests.ts';
+/**
+ * Reads cloud mail servers from the read model and changes them through their decider. Secrets are encrypted by `keys`.
+ * A "word" is a shared secret that the cloud service's mail flow rules put in, or expect in, a message header.
+ */
+
+import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
+import {
+  type CloudServerCommand,
+  type CloudTest,
+  type CloudToken,
+  cloudServerDecider,
+  cloudServerStream,
+  returnBlocker,
+  TOKEN_USES,
+  type WordUse,
+} from '#domain/mail/cloud/cloud-server.ts';
+import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { openPassword, sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { perform, throwRefusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
-import { type CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import { type NamedCloudServer } from '#projections/cloud-servers.ts';
-import { type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import {
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+  type Undated,
+} from '#node/admin/server/api/service-deps.ts';
+import type { NamedCloudServer } from '#projections/cloud-servers.ts';
+import { cloudTests, requireCloudServer } from './cloud-tests.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 

@@ -165,7 +165,7 @@ function tailOf(path: string): string {
   }
 }
 
-/** Finds the messages since `sinceMs` that the rules would have rejected. `local` gives a listener's address and port. */
+/** Finds the messages since `sinceMs` that the rules would have rejected. */
 async function affectedMessages(
   folder: string,
   ruleFor: FindRule,

@@ -1,10 +1,11 @@
 /**
  * Searches the traces of all gateways. Rows are merged by time and list the gateways that handled the message;
- * unreachable gateways are reported.
+ * unreachable gateways are reported. `silent` lists the gateways that did not respond. A message's parts are its
+ * records from each journal.
  *
  * A message that was taken over appears in two gateways' journals, so the search has two phases: each gateway names its
  * matching messages, then all are asked for their records of those. A page ends where the shortest gateway page ends. A
- * message is placed at the earliest moment at which any gateway finds it, so it appears on exactly one page.
+ * message is placed at the earliest time key at which any gateway finds it, so it appears on exactly one page.
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -148,7 +149,7 @@ async function searchAll(
   return { rows: rows.map(({ row }) => row), next: end, silent };
 }
 
-/** The moments at which the search finds a message, according to each gateway's records. */
+/** The time keys at which the search finds a message, according to each gateway's records. */
 function matchingTimeKeys(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
   return each
     .filter((parts) => matchesSearch(request, spoolId, termsOf(parts)))

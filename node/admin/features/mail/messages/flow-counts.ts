@@ -27,6 +27,7 @@ export interface CountedLine {
   readonly logEntry: { readonly message: string; readonly facts: object } | null;
 }
 
+/** Whether an address is in one of our mail domains. */
 export type IsOurs = (address: string) => boolean;
 
 interface Received {

@@ -4,7 +4,7 @@
  * The index is a separate, disposable LevelDB. It is rebuilt from the journals if it is missing or has another FORMAT.
  * New lines are ingested every FOLLOW_MS and before each query, so results are never older than the journals.
  *
- * Keys: `mail!<id>` → parts; `time!<moment>`; `term!<field>!<value>` NUL `<moment>` for each term of trace-terms.ts;
+ * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of trace-terms.ts;
  * `tail!<journal>` → checkpoint, written in the same batch as the data it covers.
  */
 

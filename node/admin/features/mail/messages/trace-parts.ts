@@ -1,5 +1,7 @@
 /**
- * Merges a message's records into its parts, in one pass regardless of the number of copies. Pure and idempotent.
+ * Merges a message's records into its parts, in one pass regardless of the number of copies. Pure and idempotent. The
+ * parts are its records by kind: `acts` are operators' actions, `holds` earlier quarantines, and `looks` replays of the
+ * decision.
  *
  * Repeating events are bounded: the message's latest records are kept, plus the latest one for each recipient.
  */

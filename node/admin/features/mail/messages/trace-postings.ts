@@ -1,5 +1,5 @@
 /**
- * Posting lists of message moments (`<hex ms>!<id>`) in either time order, and their union and intersection.
+ * Posting lists of message time keys, called moments here (`<hex ms>!<id>`) in either time order, and their union and intersection.
  *
  * Each list is asked for its first moment beyond a bound, so a sparse list lets the others skip ahead and non-matching
  * entries are never read.

@@ -67,7 +67,7 @@ export type TraceQuery = z.infer<typeof traceQuerySchema>;
 /** Results from one gateway's journals. `of` is null for the responder's own, or names the node whose replica was read. */
 const sourceSchema = z.object({
   of: z.string().max(80).nullable(),
-  /** For `find`. */
+  /** For `find`: the time keys of the matching messages. */
   moments: z.array(timeKey).max(ROWS_MAX).default([]),
   next: z.string().max(200).nullable().default(null),
   /** For `parts`. */

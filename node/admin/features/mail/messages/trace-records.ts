@@ -1,6 +1,7 @@
 /**
  * The records that `receive`, `protect` and `send` write to the trace journals, and the message parts built from them.
- * Pure. An unrecognised line (truncated by a crash, or from a newer version) parses to null.
+ * Pure. An unrecognised line (truncated by a crash, or from a newer version) parses to null. A message's parts are its
+ * records, grouped by kind; they are unrelated to MIME parts.
  */
 
 import { z } from 'zod';
@@ -69,6 +70,7 @@ const sentSchema = z.looseObject({
   nextHop: z.string(),
   reply: z.string(),
   tls: z.string().nullable(),
+  /** How the server was authenticated, such as `dane` or `mta-sts`. */
   proof: z.string().optional(),
   /** Who initiated it, unless a server did: `operator/<id>`, `cli`, or `cluster` if another gateway took the message over. */
   by: z.string().optional(),
@@ -122,6 +124,7 @@ export const mailPartsSchema = z.object({
   sent: z.array(sentSchema).readonly(),
   acts: z.array(heldActSchema).readonly().optional(),
   holds: z.array(earlierHoldSchema).readonly().optional(),
+  /** Who replayed the decision. */
   looks: z.array(accessSchema).readonly().optional(),
   mailbox: z.array(mailboxSchema).readonly().optional(),
 });

@@ -44,6 +44,7 @@ export interface TraceSearch {
   readonly to?: string | undefined;
   /** A rule name or prefix. */
   readonly rule?: string | undefined;
+  /** The protection with which a copy left the gateway. */
   readonly left?: ProtectionFilter | undefined;
   /** The next hop's name or address, or a prefix. */
   readonly server?: string | undefined;
@@ -51,7 +52,7 @@ export interface TraceSearch {
   readonly untilMs?: number | undefined;
 }
 
-/** The moments of the matching messages, in the requested order. `next` is the cursor, or null at the end. */
+/** `moments` holds the time keys of the matching messages, in the requested order. `next` is the cursor, or null at the end. */
 export interface TraceMatches {
   readonly moments: readonly string[];
   readonly next: string | null;
@@ -81,7 +82,7 @@ interface SearchContext {
   readonly direction: Direction;
 }
 
-/** Whether a moment is within the search's time range. */
+/** Whether a time key is within the search's time range. */
 export const isInTimeRange = ({ sinceMs, untilMs }: TraceSearch, timeKey: string): boolean =>
   (sinceMs === undefined || timeKey > formatTimeKey(sinceMs)) &&
   (untilMs === undefined || timeKey < formatTimeKey(untilMs + 1));

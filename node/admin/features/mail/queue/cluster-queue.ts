@@ -1,6 +1,7 @@
 /**
  * The queue and quarantine of all gateways. Lists are merged, and each action runs on the gateway that has the message.
- * A full ID that is known locally is handled without contacting the others.
+ * A full ID that is known locally is handled without contacting the others. `held` means quarantined, and `silent`
+ * lists the gateways that did not respond.
  *
  * Errors: the AdminRefusal of the gateway that has the message, or `unavailable` if it does not respond in time. The
  * action may then have run anyway; repeating it does not run it twice.

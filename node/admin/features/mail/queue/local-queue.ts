@@ -1,7 +1,8 @@
 /**
  * This gateway's waiting messages: the outgoing queue, plus spooled and quarantined messages. The queue is listed from
  * its journal, and commands are files that `send` picks up. A command is recorded before it runs, except one for a
- * spooled message.
+ * spooled message. A part is a message's copy for some of its recipients. `held` means quarantined; `pastRule` releases
+ * a part and skips the rule that stopped it.
  */
 
 import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';

@@ -1,6 +1,7 @@
 /**
  * The daily quarantine digest: its settings and the job that sends it. Every gateway polls, and the one that records
- * the day sends the email. Nothing is sent if the quarantine is empty.
+ * the day sends the email. Nothing is sent if the quarantine is empty. `held` means quarantined, and `silent` lists the
+ * gateways that did not respond.
  */
 import { existsSync } from 'node:fs';
 import type { Language } from '#domain/kernel/language.ts';

@@ -1,4 +1,7 @@
-/** Procedures for queued and quarantined messages. */
+/**
+ * Procedures for queued and quarantined messages. `held` means quarantined, and `giveBack` bounces. `pastRule` releases
+ * a message and skips the rule that quarantined it.
+ */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';

@@ -1,6 +1,7 @@
 /**
- * Queue commands for messages that `protect` has not processed yet (spooled-messages.ts). `stop` moves one to the quarantine, and
- * a bounce goes through it. Every change is on disk before its outcome is returned.
+ * Queue commands for messages that `protect` has not processed yet (spooled-messages.ts). `stop` moves one to the
+ * quarantine, and a bounce goes through it. Every change is on disk before its outcome is returned. `giveBack` bounces
+ * a message.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';

@@ -1,4 +1,7 @@
-/** Outbound TLS: checks a domain's policies, and reports the statistics that `send` has collected on this gateway. */
+/**
+ * Outbound TLS: checks a domain's policies, and reports the statistics that `send` has collected on this gateway. In
+ * the API's type names, a "way" is the delivery path to a domain.
+ */
 
 import { join } from 'node:path';
 import { domainToASCII } from 'node:url';

@@ -1,4 +1,7 @@
-/** Derives alerts from the gateway's status. Pure. */
+/**
+ * Derives alerts from the gateway's status. Pure. In the status, `line` is the mail pipeline, `engine` is etcd, `room`
+ * is its storage use, and `ending` means expiring.
+ */
 
 import { seatsConcern } from '#domain/users/seats.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';

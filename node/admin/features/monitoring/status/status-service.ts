@@ -154,6 +154,7 @@ function cached<T>(compute: () => T): () => T {
   };
 }
 
+/** Why a message waits for the password of a PDF or webmail mailbox. The messenger is a service such as an SMS gateway. */
 const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
   registration: () => '', // Waiting for the recipient; there is nothing to fix.
   quorum: (what) => `the password for ${what} cannot be generated while the event log is read-only`,

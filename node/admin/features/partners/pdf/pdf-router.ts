@@ -1,4 +1,7 @@
-/** Procedures for PDF encryption: passwords of sender and recipient pairs, policy, templates and statistics. */
+/**
+ * Procedures for PDF encryption: passwords of sender and recipient pairs, policy, templates and statistics. A pair is
+ * one sender and one recipient, who share a PDF password.
+ */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';

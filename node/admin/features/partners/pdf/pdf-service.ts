@@ -1,6 +1,7 @@
 /**
  * PDF encryption for the admin server. Reads from the read models, changes through deciders, and gets passwords only
- * from `keys`.
+ * from `keys`. A pair is one sender and one recipient, who share a PDF password. The messenger is an external service,
+ * such as an SMS gateway, that delivers passwords.
  */
 
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';

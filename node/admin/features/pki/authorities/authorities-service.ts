@@ -1,4 +1,4 @@
-/** Our own CAs, from the read models and the event log. */
+/** Our own CAs, from the read models and the event log. In field names, `list` is the CRL, and a key that is `away` is kept offline. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type AuthorityPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';

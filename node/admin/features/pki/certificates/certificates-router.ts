@@ -1,4 +1,8 @@
-/** Procedures for keys and certificates: search, import, export, trust and revocation. */
+/**
+ * Procedures for keys and certificates: search, import, export, trust and revocation. `look` previews an import,
+ * `endings` lists expiries, and `ownerNotices` are expiry emails to key owners. A tag mark is the subaddress separator,
+ * such as `+`.
+ */
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';

@@ -1,4 +1,7 @@
-/** Assigns certificates and keys to addresses that they do not contain. */
+/**
+ * Assigns certificates and keys to addresses that they do not contain. A key's reach is the set of addresses and
+ * domains that it is used for. A tag mark is the subaddress separator, such as `+`.
+ */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import {
   keyAssignmentDecider,

@@ -1,6 +1,7 @@
 /**
  * Exports the keys that decrypt a user's old mail as one file: PKCS#12 for S/MIME, an OpenPGP keyring, or a ZIP of
- * both. Each exported key is recorded, and any required approval covers exactly the selected keys.
+ * both. Each exported key is recorded, and any required approval covers exactly the selected keys. `reach` says how a
+ * key applies to the address: as the user's own, by assignment, or for the whole domain.
  */
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';

@@ -2,7 +2,7 @@
  * Keeps this gateway's recorded key handles in line with its HSM. It records a handle for a key created on another
  * gateway if the local HSM has it too (a network HSM, a device group or a cloned token). It withdraws a handle if the
  * HSM responds but no longer has the key, or if no HSM is configured. An unreachable HSM changes nothing. `keys` proves
- * each handle with a signature.
+ * each handle with a signature. A handle is the key's PKCS #11 URI; `resident` maps each gateway to its handle.
  *
  * A missing key is retried with backoff: devices in a group take a moment to replicate a key, and most tokens never get
  * it. The newest of this gateway's own handles is checked every minute, since another token or an older copy would lack

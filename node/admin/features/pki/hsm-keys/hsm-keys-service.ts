@@ -1,4 +1,7 @@
-/** Private keys in HSMs, from the read models and the storage choice in the event log. */
+/**
+ * Private keys in HSMs, from the read models and the storage choice in the event log. A "resident" key is one that
+ * never leaves its HSM, and the "residence" says which new keys are generated there.
+ */
 import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';

@@ -1,6 +1,7 @@
 /**
  * Tests draft rules against recorded decisions, newest first. For each recipient, the published rules and the draft are
- * evaluated on the same facts, so any difference is due to the draft. Pure.
+ * evaluated on the same facts, so any difference is due to the draft. Pure. A record's `words` is the version of the
+ * rule vocabulary when it was written; `past` names rules that a release from quarantine skips.
  */
 
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';

@@ -1,4 +1,7 @@
-/** The rule set in the admin server: state, draft, publication and dry run. */
+/**
+ * The rule set in the admin server: state, draft, publication and dry run. `book` is a rule set. The draft is an edited
+ * one that takes effect when it is published.
+ */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';

@@ -1,18 +1,23 @@
 /** Runs this gateway's backups one at a time, on schedule or on request, and records each in the event log. */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { SECOND_MS } from '#domain/kernel/time-units.ts';
-import { awaitReadModels, perform, throwRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { backupDecider, backupStream, type BackupEnd } from '#domain/admin/backup/backup-run.ts';
-import { backupName } from '#node/admin/backup/format/backup-name.ts';
-import { backupStatus } from './backup-status.ts';
-import { makeBackup } from './make-backup.ts';
 import { randomUUID } from 'node:crypto';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { rmSync } from 'node:fs';
 import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupProgress } from './backup-types.ts';
-import { type RestoreRecord } from '#node/admin/backup/restore-backup.ts';
+import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { SECOND_MS } from '#domain/kernel/time-units.ts';
+import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { backupStatus } from './backup-status.ts';
+import type { BackupProgress } from './backup-types.ts';
+import { makeBackup } from './make-backup.ts';
 
 export class BackupRunner {
   progress: BackupProgress | null = null;

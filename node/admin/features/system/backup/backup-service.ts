@@ -104,7 +104,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
   else await withApproval(deps, { act: 'export-private-key', about }, by, record);
 }
 
-/** Returns `known` itself if nothing changes. */
+/** Returns `current` itself if nothing changes. */
 async function targetOf(
   deps: Deps,
   input: BackupPlanChange['target'],

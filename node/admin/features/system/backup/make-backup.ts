@@ -1,14 +1,19 @@
 /** Makes one backup: stores it, reads it back and tests it. Only then are old backups removed. */
-import { RETAINED_BACKUPS_MIN, expiredBackups, type BackupPlan, type BackupTarget } from '#domain/admin/backup/backup-plan.ts';
-import { backupDecider, backupStream, hasPassed, type BackupEnd } from '#domain/admin/backup/backup-run.ts';
+import {
+  type BackupPlan,
+  type BackupTarget,
+  expiredBackups,
+  RETAINED_BACKUPS_MIN,
+} from '#domain/admin/backup/backup-plan.ts';
+import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
+import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
+import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
-import { startJob, type BackupJob } from '#node/admin/backup/job-process.ts';
-import { type BackupProgress } from './backup-types.ts';
-import { type BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
+import type { BackupProgress } from './backup-types.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It is stored in an event.
 

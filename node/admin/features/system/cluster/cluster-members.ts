@@ -1,4 +1,7 @@
-/** Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. */
+/**
+ * Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. `engine` is
+ * etcd and `room` its storage use. The generation increases with each recovery from a lost majority.
+ */
 
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';

@@ -1,4 +1,7 @@
-/** The cluster in the admin server: the ledger's view of it, and the membership changes that the ledger performs. */
+/**
+ * The cluster in the admin server: the ledger's view of it, and the membership changes that the ledger performs.
+ * `engine` is etcd. A generation is the life of one etcd cluster; recovering from a lost majority starts a new one.
+ */
 
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';

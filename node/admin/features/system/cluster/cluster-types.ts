@@ -1,4 +1,7 @@
-/** The cluster in the admin API: members, condition and membership changes. */
+/**
+ * The cluster in the admin API: members, condition and membership changes. A generation is the life of one etcd
+ * cluster; recovering from a lost majority starts a new one. A witness votes but processes no mail.
+ */
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';

@@ -1,6 +1,7 @@
 /**
  * Requests, monitors and cancels gateway drains. The request is recorded in the event log, and the gateway then carries
- * it out on its own (node/cluster/membership/member/own-departure.ts).
+ * it out on its own (node/cluster/membership/member/own-departure.ts). A departure is a drain whose `aim` is either to
+ * leave the cluster (`out`) or to stay in it without messages (`empty`).
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';

@@ -25,7 +25,7 @@ const POLL_MS = 250;
 export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 export interface SettingsApplier {
-  /** Applies one draft at a time. `first` runs after validation, before the file is written. */
+  /** Applies one draft at a time. `beforeWrite` runs after validation, before the file is written. */
   apply(draft: SettingsDraft, by: Actor, beforeWrite?: () => Promise<void>): Promise<SettingsOutcome>;
   isBusy(): boolean;
 }

@@ -1,6 +1,6 @@
 /**
  * Computes what the answers of the initial setup would change in the event log and in `sealgate.yaml`, without changing
- * anything.
+ * anything. `tryOut` is demo mode, and `book` is a rule set.
  */
 
 import { isDeepStrictEqual } from 'node:util';

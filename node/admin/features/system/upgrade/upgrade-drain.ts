@@ -1,6 +1,6 @@
 /**
  * Drains a gateway for its upgrade with the same mechanisms that operators use: a departure, or the run level
- * `draining`.
+ * `draining`. In a departure, the gateway hands its messages over to the others.
  *
  * Such a drain is recognised by its actor, which is the gateway itself. An operator's drain is never ended here.
  */

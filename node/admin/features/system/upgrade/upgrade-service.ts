@@ -1,20 +1,45 @@
-/** Upgrades in the admin server, and this gateway's part in them (node/host/upgrade/upgrade-job.ts). */
+/**
+ * Upgrades in the admin server, and this gateway's part in them (node/host/upgrade/upgrade-job.ts). Gateways are
+ * upgraded one at a time; a "turn" is one gateway's upgrade, and `offers` are the versions that apt can install.
+ */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { UPGRADE_STREAM, currentGatewayOf, type DrainMode, type Upgrade, type UpgradeCommand, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import { z } from 'zod';
+import { votes } from '#domain/cluster/gateway-role.ts';
+import {
+  currentGatewayOf,
+  type DrainMode,
+  UPGRADE_STREAM,
+  type Upgrade,
+  type UpgradeCommand,
+  type UpgradeStep,
+  upgradeDecider,
+} from '#domain/cluster/upgrade.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
+import {
+  commonVersions,
+  drainModeOf,
+  lacksVersion,
+  obstaclesIn,
+  outdatedGateways,
+  type Survey,
+  upgradeOrder,
+} from '#node/host/upgrade/gateway-facts.ts';
+import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { cancelUpgradeDeparture, drainFor, endOwnDrain, gatewayActor, type DrainDeps } from './upgrade-drain.ts';
-import { commonVersions, drainModeOf, lacksVersion, obstaclesIn, outdatedGateways, type Survey, upgradeOrder } from '#node/host/upgrade/gateway-facts.ts';
-import { createAlert, type AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
-import { surveyor, type SurveyDeps } from './upgrade-survey.ts';
-import { type Installer } from '#node/host/upgrade/installer.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type RequestedUpgrade } from '#projections/upgrade.ts';
-import { type StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
-import { z } from 'zod';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { RequestedUpgrade } from '#projections/upgrade.ts';
+import {
+  cancelUpgradeDeparture,
+  type DrainDeps,
+  drainFor,
+  endOwnDrain,
+  gatewayActor,
+} from './upgrade-drain.ts';
+import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
 
 export interface UpgradePlan {
   /** The requested version, or else the newest available; empty if there is none. */

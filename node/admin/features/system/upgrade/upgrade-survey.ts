@@ -1,4 +1,7 @@
-/** Collects the gateways' state for an upgrade: this one's from its status, and the others' through `peer`. */
+/**
+ * Collects the gateways' state for an upgrade: this one's from its status, and the others' through `peer`. `unwell`
+ * describes a gateway's health problem, and is empty if there is none. `offers` are the versions that apt can install.
+ */
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';

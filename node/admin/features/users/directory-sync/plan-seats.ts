@@ -1,4 +1,7 @@
-/** Determines which users gain or lose a seat through a directory, and whose address changes. Pure. */
+/**
+ * Determines which users gain or lose a seat through a directory, and whose address changes. Pure. A seat lets a user
+ * sign and decrypt with the gateway. `strangers` counts users outside our mail domains.
+ */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';

@@ -1,25 +1,33 @@
-/** Determines what a directory's contents would change in the lists that rules use and in the seats. Changes nothing. */
+/**
+ * Determines what a directory's contents would change in the lists that rules use and in the seats. Changes nothing. A
+ * seat lets a user sign and decrypt with the gateway. A list entry's `also` holds its aliases.
+ */
 
-import { accountOf, entriesByName, entriesOf, type EntriesByName, withIds } from './accounts.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { commonName } from '#domain/users/cell-values.ts';
-import { directoryKey, type Directory, type DirectorySettings, type HaltReason } from '#domain/users/directories.ts';
-import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { planClientCertificates, type ClientCertificatesPlan } from './plan-client-certificates.ts';
-import { planList, type PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
-import { planPublishing, type PublishingPlan } from './publishing.ts';
-import { planSeats, type SeatsPlan } from './plan-seats.ts';
-import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
-import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import { referencedGroups } from '#domain/policy/referenced-groups.ts';
+import { commonName } from '#domain/users/cell-values.ts';
+import {
+  type Directory,
+  type DirectorySettings,
+  directoryKey,
+  type HaltReason,
+} from '#domain/users/directories.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
-import { type ClientCertificatesPreview, type SeatsPreview, type SyncPreview } from './directories-types.ts';
-import { type DirectoryEntry } from '#node/platform/fetch/port.ts';
-import { type DirectoryProjection } from '#projections/directory.ts';
-import { type FoundEntries } from './read-entries.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { withAncestorGroups } from '#domain/users/nested-groups.ts';
+import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
+import { readRows } from '#node/admin/features/users/directory/read-list.ts';
+import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+import type { DirectoryProjection } from '#projections/directory.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { accountOf, type EntriesByName, entriesByName, entriesOf, withIds } from './accounts.ts';
+import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
+import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
+import { planSeats, type SeatsPlan } from './plan-seats.ts';
+import { type PublishingPlan, planPublishing } from './publishing.ts';
+import type { FoundEntries } from './read-entries.ts';
 
 interface LostGroupsInput {
   /** Seat groups that have no members after the sync. */

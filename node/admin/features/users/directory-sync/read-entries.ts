@@ -22,7 +22,7 @@ const textsOf = ({ attributes }: DirectoryEntry, ...names: readonly string[]): s
 const valuesOf = (texts: readonly string[]): Uint8Array[] => texts.map((text) => Buffer.from(text));
 
 /**
- * Combines the groups `below` the users' base DN with the others in `domain`. Pure.
+ * Combines the groups below the users' base DN with the others in `domain`. Pure.
  *
  * Lists identify a group by name, and another branch may also have a `Board`. The parents of such a group get its
  * members instead of its name; otherwise our own board would appear to be in them.

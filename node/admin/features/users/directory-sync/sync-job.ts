@@ -1,6 +1,6 @@
 /**
  * Synchronises each directory periodically, on one gateway of the cluster. An unreachable directory is retried with
- * backoff up to the normal interval, and its last known data stays in effect.
+ * backoff up to the normal interval, and its last known data stays in effect. The condition `silent` means unreachable.
  */
 import { randomUUID } from 'node:crypto';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';

@@ -51,7 +51,7 @@ export const normaliseHeader = (title: string): string =>
 export const isDnHeader = (title: string): boolean =>
   /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 
-/** `wanted` holds the normalised headers of additional columns that an operator selected. */
+/** `extraHeaders` holds the normalised headers of additional columns that an operator selected. */
 export function columnRoleOf(title: string, extraHeaders: ReadonlySet<string>): ColumnRole {
   const normalised = normaliseHeader(title);
   if (normalised === 'uid') return extraHeaders.has(normalised) ? 'attribute' : 'known-as';

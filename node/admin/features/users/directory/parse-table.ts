@@ -31,7 +31,7 @@ export interface ParsedTable {
 
 const HEADER_SEARCH_ROWS = 30; // The header may follow other lines, such as the list's name and date.
 
-/** `wanted` holds the headers of additional columns to import. */
+/** `extraColumns` holds the headers of additional columns to import. */
 export function parseTable(input: readonly TableRow[], extraColumns: readonly string[]): ParsedTable {
   // Windows PowerShell writes its object type first.
   const rows = input.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));

@@ -1,4 +1,7 @@
-/** Reads a user list, which has one row per user or one per group membership. */
+/**
+ * Reads a user list, which has one row per user or one per group membership. An entry's `also` holds its aliases: other
+ * addresses, account names and DNs.
+ */
 
 import { accountKey, displayNameKey, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';

@@ -1,6 +1,6 @@
 /**
  * Performs an erasure: records what will be erased, takes each item out of use, deletes the data keys, checks again and
- * signs the statement.
+ * signs the statement. `goes` lists the items to erase, and `remains` the data that must be retained.
  *
  * Every step is idempotent, so any gateway can resume an erasure in progress. Items are taken out of use before their
  * data key is deleted, so no message encounters a key that cannot be decrypted. A message in flight may still create a
@@ -183,6 +183,7 @@ async function closePdfMailboxes(deps: EraseDeps, address: string, goes: Erasabl
       stream: pdfPairStream(sender, address),
       version: Number(version),
     });
+    // `series` is the password version, and `lock` the private key encrypted with that password.
     const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
     const record = { v: 1, mailbox, publicKey: unusableKey(), language: 'en', ...closed } as const;
     const sending = { servers, node: deps.settings.node, nowMs: deps.nowMs() };

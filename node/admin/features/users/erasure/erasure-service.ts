@@ -1,4 +1,7 @@
-/** Erasure in the admin server: its preconditions, its proof, and resuming an interrupted one. */
+/**
+ * Erasure in the admin server: its preconditions, its proof, and resuming an interrupted one. `goes` lists the items to
+ * erase, `remains` the data that must be retained, and `follows` the consequences.
+ */
 
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';

@@ -4,17 +4,21 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { HsmError, type HsmPort } from '#node/pki/hsm/port.ts';
-import { OwnKeysProjection } from '#projections/own-keys.ts';
-import { after, before, beforeEach, describe, it } from 'node:test';
 import { createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
-import { execute } from '#node/storage/ledger/execute.ts';
-import { gatewayTokens } from './gateway-tokens.ts';
-import { handleSearch, type HandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
-import { keyRecordDecider, keyStream, type HsmKeyUris } from '#domain/pki/keys/key-record.ts';
-import { memoryLedger, runningKeys, type RunningKeys } from '../../../../support/node/pki/keys/running-keys.ts';
 import { renameSync } from 'node:fs';
+import { after, before, beforeEach, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type HsmKeyUris, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { type HandleReconciler, handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { HsmError, type HsmPort } from '#node/pki/hsm/port.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { OwnKeysProjection } from '#projections/own-keys.ts';
+import {
+  memoryLedger,
+  type RunningKeys,
+  runningKeys,
+} from '../../../../support/node/pki/keys/running-keys.ts';
+import { gatewayTokens } from './gateway-tokens.ts';
 
 const MINUTE_MS = 60_000;
 const algorithm = { type: 'ec', curve: 'P-256' } as const;
