@@ -1,5 +1,5 @@
 /** Queue of pending appends. As many as fit are taken together for one durable write (group commit). */
-import type { Appended, Draft, Expect } from './event-log.ts';
+import type { AppendResult, ExpectedVersion, NewEvent } from './event-log.ts';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX, LogError, PAYLOAD_BYTES_MAX } from './event-log.ts';
 
 /**
@@ -11,33 +11,33 @@ const NAME_BYTES_MAX = 512; // For stream, id, kind and actor. An email address 
 const REASON_BYTES_MAX = 64 * 1024; // Free text entered by a user.
 const NUMBER_MAX = 2 ** 32 - 1; // Schema versions are stored in 32 bits.
 
-function checkBatch(batch: readonly Draft[]): void {
+function checkBatch(batch: readonly NewEvent[]): void {
   if (batch.length === 0) throw new TypeError('a batch has at least one event');
   if (batch.length > BATCH_EVENTS_MAX) throw tooLarge(`${batch.length} events`, BATCH_EVENTS_MAX);
   let bytes = 0;
   const ids = new Set<string>();
-  for (const draft of batch) {
-    checkDraft(draft);
-    bytes += draft.payload.length;
-    ids.add(draft.id);
+  for (const newEvent of batch) {
+    checkDraft(newEvent);
+    bytes += newEvent.payload.length;
+    ids.add(newEvent.id);
   }
   if (bytes > BATCH_BYTES_MAX) throw tooLarge(`${bytes} bytes of payload`, BATCH_BYTES_MAX);
   if (ids.size !== batch.length) throw new TypeError('duplicate event id in one batch');
 }
 
-function checkDraft(draft: Draft): void {
+function checkDraft(newEvent: NewEvent): void {
   for (const name of ['id', 'stream', 'kind', 'actor'] as const) {
-    if (draft[name] === '') throw new TypeError(`${name} of an event is empty`);
-    checkText(name, draft[name], NAME_BYTES_MAX);
+    if (newEvent[name] === '') throw new TypeError(`${name} of an event is empty`);
+    checkText(name, newEvent[name], NAME_BYTES_MAX);
   }
-  checkText('reason', draft.reason, REASON_BYTES_MAX);
-  if (!Number.isInteger(draft.schema) || draft.schema < 0 || draft.schema > NUMBER_MAX) {
-    throw new TypeError(`schema ${draft.schema} of an event`);
+  checkText('reason', newEvent.reason, REASON_BYTES_MAX);
+  if (!Number.isInteger(newEvent.schema) || newEvent.schema < 0 || newEvent.schema > NUMBER_MAX) {
+    throw new TypeError(`schema ${newEvent.schema} of an event`);
   }
-  if (!Number.isSafeInteger(draft.atMs) || draft.atMs < 0)
-    throw new TypeError(`time ${draft.atMs} of an event`);
-  if (draft.payload.length > PAYLOAD_BYTES_MAX) {
-    throw tooLarge(`a payload of ${draft.payload.length} bytes`, PAYLOAD_BYTES_MAX);
+  if (!Number.isSafeInteger(newEvent.atMs) || newEvent.atMs < 0)
+    throw new TypeError(`time ${newEvent.atMs} of an event`);
+  if (newEvent.payload.length > PAYLOAD_BYTES_MAX) {
+    throw tooLarge(`a payload of ${newEvent.payload.length} bytes`, PAYLOAD_BYTES_MAX);
   }
 }
 
@@ -53,10 +53,10 @@ function tooLarge(what: string, max: number): LogError {
 
 /** A pending append. Exactly one of `resolve` and `reject` is called, once. */
 export interface PendingAppend {
-  readonly batch: readonly Draft[];
-  readonly expect: Expect;
+  readonly batch: readonly NewEvent[];
+  readonly expect: ExpectedVersion;
   readonly signal: AbortSignal | undefined;
-  resolve(appended: Appended): void;
+  resolve(appended: AppendResult): void;
   reject(error: unknown): void;
 }
 
@@ -67,29 +67,29 @@ export interface GroupLimits {
 }
 
 export class AppendQueue {
-  #waiting: PendingAppend[] = [];
+  #pending: PendingAppend[] = [];
 
   get length(): number {
-    return this.#waiting.length;
+    return this.#pending.length;
   }
 
   /** Settles when the append completes. `arrived` is called once it is queued. */
   add(
     request: Pick<PendingAppend, 'batch' | 'expect' | 'signal'>,
-    arrived: (waiting: PendingAppend) => void,
-  ): Promise<Appended> {
+    onQueued: (pending: PendingAppend) => void,
+  ): Promise<AppendResult> {
     return new Promise((resolve, reject) => {
       checkBatch(request.batch);
-      const waiting = { ...request, resolve, reject };
-      this.#waiting.push(waiting);
-      arrived(waiting);
+      const pending = { ...request, resolve, reject };
+      this.#pending.push(pending);
+      onQueued(pending);
     });
   }
 
   /** Removes and returns the matching appends. The caller must settle them. */
-  remove(shouldRemove: (waiting: PendingAppend) => boolean): PendingAppend[] {
-    const removed = this.#waiting.filter(shouldRemove);
-    if (removed.length > 0) this.#waiting = this.#waiting.filter((waiting) => !shouldRemove(waiting));
+  remove(shouldRemove: (pending: PendingAppend) => boolean): PendingAppend[] {
+    const removed = this.#pending.filter(shouldRemove);
+    if (removed.length > 0) this.#pending = this.#pending.filter((pending) => !shouldRemove(pending));
     return removed;
   }
 
@@ -97,22 +97,22 @@ export class AppendQueue {
    * Extends the group `before` (taken earlier, not yet committed) with as many queued appends as fit. An empty group
    * always takes at least one. Aborted appends are rejected and skipped.
    */
-  take(limits: GroupLimits, before: readonly PendingAppend[] = []): PendingAppend[] {
-    const group = [...before];
+  take(limits: GroupLimits, alreadyTaken: readonly PendingAppend[] = []): PendingAppend[] {
+    const group = [...alreadyTaken];
     let events = 0;
     let bytes = 0;
-    for (const { batch } of before) {
+    for (const { batch } of alreadyTaken) {
       events += batch.length;
-      bytes += batch.reduce((sum, draft) => sum + draft.payload.length, 0);
+      bytes += batch.reduce((sum, newEvent) => sum + newEvent.payload.length, 0);
     }
-    while (this.#waiting.length > 0) {
-      const waiting = this.#waiting[0]!;
-      events += waiting.batch.length;
-      bytes += waiting.batch.reduce((sum, draft) => sum + draft.payload.length, 0);
+    while (this.#pending.length > 0) {
+      const pending = this.#pending[0]!;
+      events += pending.batch.length;
+      bytes += pending.batch.reduce((sum, newEvent) => sum + newEvent.payload.length, 0);
       if (group.length > 0 && (events > limits.events || bytes > limits.bytes)) break;
-      this.#waiting.shift();
-      if (waiting.signal?.aborted) waiting.reject(waiting.signal.reason);
-      else group.push(waiting);
+      this.#pending.shift();
+      if (pending.signal?.aborted) pending.reject(pending.signal.reason);
+      else group.push(pending);
     }
     return group;
   }

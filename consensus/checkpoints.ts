@@ -39,7 +39,7 @@ export class Checkpoints {
   readonly #store: LevelStore;
   readonly #context: CheckpointContext;
   readonly #closed: AbortSignal;
-  #last: Position = 0n;
+  #lastPosition: Position = 0n;
   #cancel: (() => void) | null = null;
 
   private constructor(store: LevelStore, context: CheckpointContext, closed: AbortSignal) {
@@ -56,7 +56,7 @@ export class Checkpoints {
   ): Promise<Checkpoints> {
     const created = new Checkpoints(store, context, closed);
     const [last] = await store.db.entries(sideRange('checkpoints'), 1, true);
-    if (last) created.#last = last[0].readBigUInt64BE(1);
+    if (last) created.#lastPosition = last[0].readBigUInt64BE(1);
     void created.#follow();
     return created;
   }
@@ -75,25 +75,26 @@ export class Checkpoints {
 
   async #follow(): Promise<void> {
     while (!this.#closed.aborted) {
-      const moved = this.#store.moved();
-      const behind = this.#store.state.position - this.#last;
-      if (behind >= CHECKPOINT_EVENTS) await this.#make();
-      else if (behind > 0n && !this.#cancel) {
-        this.#cancel = this.#context.clock.after(CHECKPOINT_MS, () => void this.#make());
+      const headMoved = this.#store.moved();
+      const uncoveredEvents = this.#store.state.position - this.#lastPosition;
+      if (uncoveredEvents >= CHECKPOINT_EVENTS) await this.#writeCheckpoint();
+      else if (uncoveredEvents > 0n && !this.#cancel) {
+        this.#cancel = this.#context.clock.after(CHECKPOINT_MS, () => void this.#writeCheckpoint());
       }
-      await moved;
+      await headMoved;
     }
     this.#cancel?.();
   }
 
-  async #make(): Promise<void> {
+  async #writeCheckpoint(): Promise<void> {
     this.#cancel?.();
     this.#cancel = null;
     const { clusterId, signer, clock } = this.#context;
     try {
-      this.#last = await this.#store.write(async () => {
+      this.#lastPosition = await this.#store.write(async () => {
         const { state } = this.#store;
-        if (this.#closed.aborted || state.position <= this.#last) return { change: null, result: this.#last };
+        if (this.#closed.aborted || state.position <= this.#lastPosition)
+          return { change: null, result: this.#lastPosition };
         const checkpoint = signHead('checkpoint', state, { clusterId, signer, atMs: clock.nowMs() });
         const key = checkpointKey(state.position);
         const side = [{ space: 'checkpoints' as const, key, value: encodeSignedHead(checkpoint) }];

@@ -13,7 +13,7 @@ import { LogError, type Position, type StoredEvent } from './event-log.ts';
 
 export const HASH_BYTES = 32;
 const SIGNATURE_BYTES = 64;
-const SEAL_BYTES = HASH_BYTES + SIGNATURE_BYTES;
+const TRAILER_BYTES = HASH_BYTES + SIGNATURE_BYTES;
 const FORMAT = 1;
 const FIXED_BYTES = 1 + 8 + 4 + 8 + 8 + 4;
 const POSITION_AT = 1;
@@ -22,9 +22,9 @@ const POSITION_AT = 1;
 export const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
 
 /** An event with a position but no hash or signature yet. */
-export type PlacedEvent = Omit<StoredEvent, 'hash' | 'signature'>;
+export type UnsignedEvent = Omit<StoredEvent, 'hash' | 'signature'>;
 
-export function encodeCanonical(event: PlacedEvent): Buffer {
+export function encodeCanonical(event: UnsignedEvent): Buffer {
   const texts = [event.id, event.stream, event.kind, event.actor, event.node, event.reason];
   const textBytes = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text), 0);
   const out = Buffer.allocUnsafe(FIXED_BYTES + textBytes + HASH_BYTES + 4 + event.payload.length);
@@ -62,15 +62,15 @@ interface DecodeHints {
 
 /** Decodes a record without verifying it. Throws RangeError if its lengths are inconsistent. */
 export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): StoredEvent {
-  const end = record.length - SEAL_BYTES;
+  const end = record.length - TRAILER_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
   let at = FIXED_BYTES;
-  const text = (known?: string): string => {
+  const text = (expected?: string): string => {
     const from = at + 4;
     at = from + record.readUInt32BE(at);
     if (at > end) throw new RangeError('event record: text beyond its end');
-    return known !== undefined && equalsAscii(record, from, at, known)
-      ? known
+    return expected !== undefined && equalsAscii(record, from, at, expected)
+      ? expected
       : record.toString('utf8', from, at);
   };
   const before = hints?.before;
@@ -87,19 +87,19 @@ export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): 
   // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
   const { buffer, byteOffset } = record;
   const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
-  const samePosition = hints !== null && readSafe(record, POSITION_AT) === Number(hints.position);
+  const samePosition = hints !== null && readSafeInteger(record, POSITION_AT) === Number(hints.position);
   return {
     id,
     stream,
     kind,
     schema: record.readUInt32BE(29),
-    atMs: readSafe(record, 21),
+    atMs: readSafeInteger(record, 21),
     actor,
     reason,
     payload: view(payloadAt, end),
     position: samePosition ? hints.position : record.readBigUInt64BE(POSITION_AT),
     generation: record.readUInt32BE(9),
-    version: readSafe(record, 13),
+    version: readSafeInteger(record, 13),
     node,
     prev: hints?.prev && hashEqualsAt(record, at, hints.prev) ? hints.prev : view(at, at + HASH_BYTES),
     hash: record.subarray(end, end + HASH_BYTES), // A Buffer, as on the write path, because it becomes the head's hash.
@@ -123,7 +123,7 @@ function hashEqualsAt(record: Buffer, at: number, hash: Uint8Array): boolean {
 }
 
 /** A u64 that was a safe integer when it was written. */
-function readSafe(record: Buffer, at: number): number {
+function readSafeInteger(record: Buffer, at: number): number {
   return record.readUInt32BE(at) * 0x1_0000_0000 + record.readUInt32BE(at + 4);
 }
 
@@ -144,7 +144,7 @@ export function checkedEvent(
   prev: Uint8Array | null,
   before: StoredEvent | null = null,
 ): StoredEvent {
-  const end = record.length - SEAL_BYTES;
+  const end = record.length - TRAILER_BYTES;
   if (end < FIXED_BYTES) throw damaged(position, 'is too short');
   if (!hashMatches(record, end)) throw damaged(position, 'does not match its hash');
   let event: StoredEvent;

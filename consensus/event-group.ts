@@ -7,11 +7,11 @@
 import type { PendingAppend } from './append-queue.ts';
 import { encodeCanonical, hashOf, recordOf } from './event-codec.ts';
 import {
-  type Appended,
-  type Draft,
-  type Expect,
+  type AppendResult,
+  type ExpectedVersion,
   type Head,
   LogError,
+  type NewEvent,
   type Position,
   type StoredEvent,
 } from './event-log.ts';
@@ -28,7 +28,7 @@ export interface SealedEvent {
 export interface Validation {
   readonly waiting: PendingAppend;
   /** The batch's position in the log or in this group; null if it is rejected. */
-  readonly appended: Appended | null;
+  readonly appended: AppendResult | null;
   /** True if the result holds regardless of what else is committed, here or on another node. */
   readonly isFinal: boolean;
   settle(): void;
@@ -50,13 +50,13 @@ export interface LogLookups {
 
 /** Caches the versions of active streams, so that an append need not look them up. */
 export class StreamVersions {
-  readonly #known = new Map<string, number>();
+  readonly #cache = new Map<string, number>();
 
   async of(streams: ReadonlySet<string>, facts: LogLookups): Promise<Map<string, number>> {
     const versions = new Map<string, number>();
     await Promise.all(
       [...streams].map(async (stream) => {
-        versions.set(stream, this.#known.get(stream) ?? (await facts.streamVersion(stream)));
+        versions.set(stream, this.#cache.get(stream) ?? (await facts.streamVersion(stream)));
       }),
     );
     return versions;
@@ -64,12 +64,12 @@ export class StreamVersions {
 
   /** Must be called for every event that the log commits. */
   note(events: readonly SealedEvent[]): void {
-    if (this.#known.size + events.length > KNOWN_STREAMS_MAX) this.#known.clear();
-    for (const { event } of events) this.#known.set(event.stream, event.version);
+    if (this.#cache.size + events.length > KNOWN_STREAMS_MAX) this.#cache.clear();
+    for (const { event } of events) this.#cache.set(event.stream, event.version);
   }
 
   clear(): void {
-    this.#known.clear();
+    this.#cache.clear();
   }
 }
 
@@ -80,7 +80,7 @@ export async function validateGroup(
   context: { facts: LogLookups; versions: StreamVersions; signer: Signer },
 ): Promise<ValidatedGroup> {
   const { facts, versions, signer } = context;
-  const ids = waiting.flatMap((w) => w.batch.map((draft) => draft.id));
+  const ids = waiting.flatMap((w) => w.batch.map((newEvent) => newEvent.id));
   const positions = await facts.positionsOfIds(ids);
   const recorded = new Map<string, Position>();
   for (const [i, position] of positions.entries()) if (position !== null) recorded.set(ids[i]!, position);
@@ -92,7 +92,7 @@ export async function validateGroup(
 function streamsOf(waiting: readonly PendingAppend[]): Set<string> {
   const streams = new Set<string>();
   for (const { batch, expect } of waiting) {
-    for (const draft of batch) streams.add(draft.stream);
+    for (const newEvent of batch) streams.add(newEvent.stream);
     if (typeof expect === 'object' && 'stream' in expect) streams.add(expect.stream);
   }
   return streams;
@@ -101,7 +101,7 @@ function streamsOf(waiting: readonly PendingAppend[]): Set<string> {
 class Group {
   readonly sealed: SealedEvent[] = [];
   readonly #head: Head;
-  readonly #before: ReadonlyMap<string, number>;
+  readonly #versionsAtHead: ReadonlyMap<string, number>;
   readonly #versions: Map<string, number>;
   readonly #ids: Map<string, Position>;
   readonly #signer: Signer;
@@ -117,7 +117,7 @@ class Group {
     this.#position = head.position;
     this.#hash = head.hash;
     this.#ids = known.recorded;
-    this.#before = known.versions;
+    this.#versionsAtHead = known.versions;
     this.#versions = new Map(known.versions);
     this.#signer = signer;
   }
@@ -125,36 +125,37 @@ class Group {
   /** Validates a batch and adds it to the group if it passes. */
   validate(waiting: PendingAppend): Validation {
     const { batch, expect } = waiting;
-    const before = batch.map((draft) => this.#ids.get(draft.id));
-    if (before.some((position) => position !== undefined)) return this.#repeated(waiting, before);
+    const recordedPositions = batch.map((newEvent) => this.#ids.get(newEvent.id));
+    if (recordedPositions.some((position) => position !== undefined))
+      return this.#repeated(waiting, recordedPositions);
     const conflict = this.#conflictOf(expect);
     if (conflict) {
       const settle = (): void => waiting.reject(conflict);
       return { waiting, appended: null, isFinal: this.#isStale(expect), settle };
     }
     const first = this.#position + 1n;
-    for (const draft of batch) this.#seal(draft);
+    for (const newEvent of batch) this.#seal(newEvent);
     const appended = { first, last: this.#position, repeated: false };
     return { waiting, appended, isFinal: false, settle: () => waiting.resolve(appended) };
   }
 
   /** Repeating the same ids returns the same result. A batch that matches only in part, or in another order, is a conflict. */
-  #repeated(waiting: PendingAppend, before: readonly (Position | undefined)[]): Validation {
-    const first = before[0];
-    if (first !== undefined && before.every((position, i) => position === first + BigInt(i))) {
-      const last = first + BigInt(before.length - 1);
+  #repeated(waiting: PendingAppend, recordedPositions: readonly (Position | undefined)[]): Validation {
+    const first = recordedPositions[0];
+    if (first !== undefined && recordedPositions.every((position, i) => position === first + BigInt(i))) {
+      const last = first + BigInt(recordedPositions.length - 1);
       const appended = { first, last, repeated: true };
       const isFinal = last <= this.#head.position;
       return { waiting, appended, isFinal, settle: () => waiting.resolve(appended) };
     }
-    const known = before.find((position) => position !== undefined)!;
+    const known = recordedPositions.find((position) => position !== undefined)!;
     const message = `an id of this batch was recorded in another one, at position ${known}`;
     const refusal = new LogError('version-conflict', message, known);
     const isFinal = known <= this.#head.position;
     return { waiting, appended: null, isFinal, settle: () => waiting.reject(refusal) };
   }
 
-  #conflictOf(expect: Expect): LogError | null {
+  #conflictOf(expect: ExpectedVersion): LogError | null {
     if (expect === 'any') return null;
     if ('head' in expect) {
       if (expect.head === this.#position) return null;
@@ -166,25 +167,28 @@ class Group {
   }
 
   /** Positions and versions only increase, so an expectation that is already behind the head can never be met. */
-  #isStale(expect: Expect): boolean {
+  #isStale(expect: ExpectedVersion): boolean {
     if (expect === 'any') return false;
     if ('head' in expect) return expect.head < this.#head.position;
-    return expect.version < this.#before.get(expect.stream)!;
+    return expect.version < this.#versionsAtHead.get(expect.stream)!;
   }
 
-  #seal(draft: Draft): void {
+  #seal(newEvent: NewEvent): void {
     const position = this.#position + 1n;
-    const version = this.#versions.get(draft.stream)! + 1;
-    const { id, stream, kind, schema, atMs, actor, reason, payload } = draft; // Listed explicitly so that no other property is stored.
-    const placed = {
+    const version = this.#versions.get(newEvent.stream)! + 1;
+    const { id, stream, kind, schema, atMs, actor, reason, payload } = newEvent; // Listed explicitly so that no other property is stored.
+    const unsigned = {
       ...{ id, stream, kind, schema, atMs, actor, reason, payload },
       ...{ position, version, generation: this.#head.generation },
       ...{ node: this.#signer.node, prev: this.#hash },
     };
-    const canonical = encodeCanonical(placed);
+    const canonical = encodeCanonical(unsigned);
     const hash = hashOf(canonical);
     const signature = this.#signer.sign(hash);
-    this.sealed.push({ event: { ...placed, hash, signature }, record: recordOf(canonical, hash, signature) });
+    this.sealed.push({
+      event: { ...unsigned, hash, signature },
+      record: recordOf(canonical, hash, signature),
+    });
     this.#position = position;
     this.#hash = hash;
     this.#versions.set(stream, version);

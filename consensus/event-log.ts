@@ -7,7 +7,7 @@
 export type Position = bigint;
 
 /** An event to be appended. `id` makes the append idempotent: repeating the same ids returns the same result. */
-export interface Draft {
+export interface NewEvent {
   /** A UUID chosen by the writer, one per event. */
   readonly id: string;
   /** The consistency unit, e.g. `certificate/3f9a…`. */
@@ -26,7 +26,7 @@ export interface Draft {
   readonly payload: Uint8Array;
 }
 
-export interface StoredEvent extends Draft {
+export interface StoredEvent extends NewEvent {
   readonly position: Position;
   /** Generation of the log, starting at 1. */
   readonly generation: number;
@@ -43,7 +43,7 @@ export interface StoredEvent extends Draft {
 }
 
 /** `version` 0 = the stream must not exist yet. */
-export type Expect =
+export type ExpectedVersion =
   | { readonly stream: string; readonly version: number }
   | { readonly head: Position }
   | 'any';
@@ -54,7 +54,7 @@ export interface Head {
   readonly generation: number;
 }
 
-export interface Appended {
+export interface AppendResult {
   readonly first: Position;
   readonly last: Position;
   /** True if these ids were already recorded. `first` and `last` then refer to the original append. */
@@ -71,7 +71,7 @@ export interface Subscription {
  * What blocks appends: `disk` (the local store), `no-quorum` (no response from a majority), `fenced` (another cluster
  * or a newer generation), or `quorum-altered` (the quorum's data contradicts its earlier state).
  */
-export type LogObstacle = 'disk' | 'no-quorum' | 'fenced' | 'quorum-altered';
+export type WriteBlocker = 'disk' | 'no-quorum' | 'fenced' | 'quorum-altered';
 
 export interface LogStatus {
   readonly mode: 'single' | 'voter' | 'client';
@@ -82,7 +82,7 @@ export interface LogStatus {
   /** Operator-facing reason why the log is not writable; empty if it is. */
   readonly reason: string;
   /** The reason as a code; null if the log is writable. */
-  readonly obstacle: LogObstacle | null;
+  readonly obstacle: WriteBlocker | null;
   /** A warning for operators that does not block appends; empty if there is none. */
   readonly notice: string;
   /** First damaged position the scrub or a read found, or null. */
@@ -95,7 +95,10 @@ export interface EventLog {
    * and readable locally. Throws LogError: `version-conflict`, `no-quorum` (definitely not applied), `unresolved`
    * (outcome unknown; retry with the same ids), `fenced`, `too-large`, `quota-full` or `log-damaged`.
    */
-  append(batch: readonly Draft[], options: { expect: Expect; signal?: AbortSignal }): Promise<Appended>;
+  append(
+    batch: readonly NewEvent[],
+    options: { expect: ExpectedVersion; signal?: AbortSignal },
+  ): Promise<AppendResult>;
   /** Reads and verifies [from, to] from the local store. Throws `log-damaged` at a gap or a hash mismatch. */
   read(from: Position, to?: Position): AsyncIterable<StoredEvent>;
   /** One stream's events in order, verified. */

@@ -14,7 +14,7 @@ import { decodeState, encodeState, type LogState, STATE_BYTES } from './log-stat
 
 const SLOT_BYTES = 512; // Disks write a 512-byte sector atomically.
 const FILE_BYTES = 2 * SLOT_BYTES;
-const SOON_MS = 100; // Limits the head file to ten syncs a second: about one per hundred writes in a burst.
+const COALESCE_MS = 100; // Limits the head file to ten syncs a second: about one per hundred writes in a burst.
 
 export interface HeadFileContent {
   /** The newest valid state, or null if there is none. */
@@ -36,11 +36,12 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
     (newest, s) => (newest && newest.writes > s.writes ? newest : s),
     null,
   );
-  const bad = slots.indexOf('damaged');
+  const damagedSlot = slots.indexOf('damaged');
   // Only the second slot of a new file may be empty.
-  const wrongEmpty = slots[0] === 'empty' || (slots[1] === 'empty' && state !== null && state.writes > 0n);
-  if (bad >= 0) return { state, problem: `slot ${bad + 1} of the head file is damaged` };
-  if (wrongEmpty) return { state, problem: 'a slot of the head file is empty' };
+  const isUnexpectedlyEmpty =
+    slots[0] === 'empty' || (slots[1] === 'empty' && state !== null && state.writes > 0n);
+  if (damagedSlot >= 0) return { state, problem: `slot ${damagedSlot + 1} of the head file is damaged` };
+  if (isUnexpectedlyEmpty) return { state, problem: 'a slot of the head file is empty' };
   return { state, problem: '' };
 }
 
@@ -65,17 +66,18 @@ export class HeadFile {
   }
 
   /** Opens the file for writing. If `fresh` is given, first replaces it with a new file holding that state. */
-  static async open(path: string, fresh: LogState | null): Promise<HeadFile> {
-    if (fresh) {
-      const created = `${path}.new`;
+  static async open(path: string, initialState: LogState | null): Promise<HeadFile> {
+    if (initialState) {
+      const temporaryPath = `${path}.new`;
       const bytes = Buffer.alloc(FILE_BYTES);
-      encodeState(fresh).copy(bytes, Number(fresh.writes % 2n) * SLOT_BYTES);
-      if (fresh.writes > 0n) encodeState(fresh).copy(bytes, Number((fresh.writes + 1n) % 2n) * SLOT_BYTES);
-      const file = await open(created, 'w', 0o600);
+      encodeState(initialState).copy(bytes, Number(initialState.writes % 2n) * SLOT_BYTES);
+      if (initialState.writes > 0n)
+        encodeState(initialState).copy(bytes, Number((initialState.writes + 1n) % 2n) * SLOT_BYTES);
+      const file = await open(temporaryPath, 'w', 0o600);
       await file.writeFile(bytes);
       await file.sync();
       await file.close();
-      await rename(created, path);
+      await rename(temporaryPath, path);
       await syncFolder(dirname(path));
     }
     const bytes = await readFile(path);
@@ -106,7 +108,8 @@ export class HeadFile {
   /** Writes within SOON_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
   writeSoon(state: LogState): void {
     if (this.#deferred) this.#deferred.state = state;
-    else this.#deferred = { state, timer: setTimeout(() => void this.settled().catch(() => {}), SOON_MS) };
+    else
+      this.#deferred = { state, timer: setTimeout(() => void this.settled().catch(() => {}), COALESCE_MS) };
   }
 
   /** Rethrows the error of an earlier failed write. */

@@ -122,7 +122,7 @@ export class LevelDatabase {
    * Needed after a failed write, whose partial record would corrupt later records in the same file. `between` runs
    * while the database is closed. Readers wait.
    */
-  async reopen(between: () => Promise<void> = async () => {}): Promise<void> {
+  async reopen(whileClosed: () => Promise<void> = async () => {}): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#reopening = promise;
     try {
@@ -132,7 +132,7 @@ export class LevelDatabase {
         });
       }
       await this.#db.close();
-      await between();
+      await whileClosed();
       this.#db = await openLevel(this.#path);
     } finally {
       this.#reopening = null;
@@ -150,7 +150,7 @@ export class LevelDatabase {
     try {
       return await run(this.#db);
     } catch (error) {
-      throw asDamage(error);
+      throw toDamageError(error);
     } finally {
       this.#readers -= 1;
       if (this.#readers === 0) {
@@ -173,12 +173,12 @@ async function openLevel(path: string): Promise<Level> {
   } catch (error) {
     await db.close();
     const cause = (error as Error).cause ?? error;
-    throw asDamage(cause);
+    throw toDamageError(cause);
   }
 }
 
 /** Maps LevelDB's corruption and I/O errors to `log-damaged`. */
-function asDamage(error: unknown): unknown {
+function toDamageError(error: unknown): unknown {
   const { code, message } = error as { code?: string; message: string };
   // In classic-level 3, `getSync` reports I/O errors without a code.
   return code === 'LEVEL_CORRUPTION' || code === 'LEVEL_IO_ERROR' || message.startsWith('IO error')

@@ -3,7 +3,14 @@
  *
  *   LevelEventLog = LevelLog (the local store and its readers) + LocalSequencer (ordering) + vault
  */
-import { type Appended, type Draft, type Expect, type Head, LogError, type LogStatus } from './event-log.ts';
+import {
+  type AppendResult,
+  type ExpectedVersion,
+  type Head,
+  LogError,
+  type LogStatus,
+  type NewEvent,
+} from './event-log.ts';
 import { LevelLog, type LevelLogOptions, type LevelLogParts } from './level-log.ts';
 import { LevelStore } from './level-store.ts';
 import { LocalSequencer } from './local-sequencer.ts';
@@ -25,7 +32,10 @@ export class LevelEventLog extends LevelLog {
     return new LevelEventLog(options, await LevelLog.partsOf(store, options));
   }
 
-  append(batch: readonly Draft[], options: { expect: Expect; signal?: AbortSignal }): Promise<Appended> {
+  append(
+    batch: readonly NewEvent[],
+    options: { expect: ExpectedVersion; signal?: AbortSignal },
+  ): Promise<AppendResult> {
     if (this.closing.signal.aborted) {
       return Promise.reject(new LogError('no-quorum', 'the event log is closed'));
     }

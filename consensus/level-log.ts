@@ -10,20 +10,20 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Checkpoints, type LogClock, SYSTEM_CLOCK } from './checkpoints.ts';
 import type {
-  Appended,
-  Draft,
-  Expect,
+  AppendResult,
+  ExpectedVersion,
   Head,
   LogStatus,
+  NewEvent,
   Position,
   SnapshotStore,
   StoredEvent,
   Subscription,
 } from './event-log.ts';
-import { streamEvents, verifiedPieces } from './level-read.ts';
+import { streamEvents, verifiedChunks } from './level-read.ts';
 import type { LevelStore, StoreOptions } from './level-store.ts';
 import type { LocalLog, VaultStore } from './local-log.ts';
-import { copyOfLog, type LogPiece } from './log-copy.ts';
+import { copyOfLog, type LogChunk } from './log-copy.ts';
 import { type ScrubReport, scrubStore } from './scrub.ts';
 import { type SignedHead, signHead } from './signed-head.ts';
 import type { KeyRing, Signer } from './signing.ts';
@@ -74,19 +74,19 @@ export abstract class LevelLog implements LocalLog {
   }
 
   abstract append(
-    batch: readonly Draft[],
-    options: { expect: Expect; signal?: AbortSignal },
-  ): Promise<Appended>;
+    batch: readonly NewEvent[],
+    options: { expect: ExpectedVersion; signal?: AbortSignal },
+  ): Promise<AppendResult>;
   abstract head(level: 'local' | 'quorum'): Promise<Head>;
   abstract status(): LogStatus;
   abstract close(): Promise<void>;
 
   async *read(from: Position, to: Position = END): AsyncGenerator<StoredEvent> {
-    for await (const events of verifiedPieces(this.store, from, to)) yield* events;
+    for await (const events of verifiedChunks(this.store, from, to)) yield* events;
   }
 
   readPieces(from: Position, to: Position = END): AsyncGenerator<StoredEvent[]> {
-    return verifiedPieces(this.store, from, to);
+    return verifiedChunks(this.store, from, to);
   }
 
   readStream(stream: string): AsyncGenerator<StoredEvent> {
@@ -102,7 +102,7 @@ export abstract class LevelLog implements LocalLog {
     return signHead('export', this.store.state, { clusterId, signer, atMs: clock.nowMs() });
   }
 
-  copy(): AsyncGenerator<LogPiece> {
+  copy(): AsyncGenerator<LogChunk> {
     return copyOfLog(this.store);
   }
 

@@ -9,14 +9,14 @@ import { eventKey, idKey, readPosition, streamKey, versionOfStreamKey } from './
 import type { LevelStore } from './level-store.ts';
 import { damageOf } from './open-check.ts';
 
-const PIECE_EVENTS = 1000; // About 4 ms of verification before yielding to the event loop.
+const CHUNK_EVENTS = 1000; // About 4 ms of verification before yielding to the event loop.
 const STREAM_EVENTS = 500;
 
 /**
  * Yields events [from, to] in chunks of at most PIECE_EVENTS, each verified and linked to its predecessor. Stops at the
  * current head.
  */
-export async function* verifiedPieces(
+export async function* verifiedChunks(
   store: LevelStore,
   from: Position,
   to: Position,
@@ -26,9 +26,9 @@ export async function* verifiedPieces(
   let next = from < 1n ? 1n : from;
   if (next > last) return;
   const fetch = (at: Position): Promise<Buffer[]> =>
-    store.db.values({ gte: eventKey(at), lte: eventKey(last) }, PIECE_EVENTS);
+    store.db.values({ gte: eventKey(at), lte: eventKey(last) }, CHUNK_EVENTS);
   try {
-    let before = next === 1n ? null : await store.eventAt(next - 1n);
+    let previous = next === 1n ? null : await store.eventAt(next - 1n);
     let prefetched = fetch(next);
     while (next <= last) {
       const records = await prefetched;
@@ -41,8 +41,8 @@ export async function* verifiedPieces(
       }
       const events: StoredEvent[] = [];
       for (const record of records) {
-        before = checkedEvent(record, next, before?.hash ?? NO_HASH, before);
-        events.push(before);
+        previous = checkedEvent(record, next, previous?.hash ?? NO_HASH, previous);
+        events.push(previous);
         next += 1n;
       }
       yield events;

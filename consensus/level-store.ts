@@ -23,13 +23,13 @@ import { eventKey, META_KEY } from './level-keys.ts';
 import { tablesBytes, tablesProblem } from './leveldb/check-tables.ts';
 import { EMPTY_STATE, type LogState } from './log-state.ts';
 import { checkAtOpen, type Damage, damageOf } from './open-check.ts';
-import { type Change, writeOf } from './store-change.ts';
+import { batchForChange, type Change } from './store-change.ts';
 
 /** Room for two write buffers and a compaction. Rejecting early spares LevelDB a partial record. */
 const FREE_BYTES_MIN = 16 * 1024 * 1024;
 
 /** The most writes that the head file can lag after a crash: 100 ms at replay speed. */
-const TRAILS_WRITES_MAX = 2000n;
+const HEAD_FILE_LAG_MAX = 2000n;
 
 /**
  * Tables up to this total size are checked at every open (a third of a second). Larger ones are checked after a crash
@@ -124,7 +124,7 @@ export class LevelStore {
    */
   write<T>(build: () => Promise<{ change: Change | null; result: T }>): Promise<T> {
     return this.exclusive(async () => {
-      await this.#admit();
+      await this.#assertWritable();
       const { change, result } = await build();
       if (change) await this.#commit(change);
       return result;
@@ -133,7 +133,7 @@ export class LevelStore {
 
   /** Rejects with the error that a write would get now. Recovers from a full disk if there is space again. */
   admit(): Promise<void> {
-    return this.exclusive(() => this.#admit());
+    return this.exclusive(() => this.#assertWritable());
   }
 
   /** Runs between two writes. */
@@ -201,7 +201,7 @@ export class LevelStore {
     const path = this.#headPath();
     await this.#headFile?.close();
     this.#headFile = null;
-    const allowedLag = this.#options.headFileTrails ? TRAILS_WRITES_MAX : 1n;
+    const allowedLag = this.#options.headFileTrails ? HEAD_FILE_LAG_MAX : 1n;
     const found = await checkAtOpen(this.db, await readHeadFile(path), allowedLag);
     this.#damage ??= found.damage;
     this.notices.push(...found.notices);
@@ -226,7 +226,7 @@ export class LevelStore {
     }
   }
 
-  async #admit(): Promise<void> {
+  async #assertWritable(): Promise<void> {
     if (this.#damage) throw new LogError('log-damaged', this.#damage.reason, this.#damage.position);
     if (this.#failure?.kind === 'storage') throw new LogError('log-damaged', this.#failure.reason);
     const { bavail, bsize } = statfsSync(this.#options.folder); // Takes microseconds synchronously, but about 100 µs through the thread pool.
@@ -255,7 +255,7 @@ export class LevelStore {
   }
 
   async #commit(change: Change): Promise<void> {
-    const { operations, next } = await writeOf(change, this.#state, (key) => this.db.get(key));
+    const { operations, next } = await batchForChange(change, this.#state, (key) => this.db.get(key));
     try {
       this.#headFile!.throwIfFailed();
       await this.db.write(operations);

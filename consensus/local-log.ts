@@ -1,7 +1,7 @@
 /** The event log and its side data on this gateway, as the ledger serves them, whether embedded or replicated. */
 
 import type { EventLog, Position, StoredEvent } from './event-log.ts';
-import type { LogPiece } from './log-copy.ts';
+import type { LogChunk } from './log-copy.ts';
 import type { ScrubReport } from './scrub.ts';
 import type { SignedHead } from './signed-head.ts';
 
@@ -32,7 +32,7 @@ export interface LocalLog extends EventLog {
   /** Signs the current head for an export, attesting where the log ended and when. */
   signExport(): SignedHead;
   /** A consistent copy of events, vault and checkpoints, for a backup. */
-  copy(): AsyncIterable<LogPiece>;
+  copy(): AsyncIterable<LogChunk>;
   /** Verifies the whole log once. `status` reports any damage from then on. */
   scrub(options: { unhurried: boolean }): Promise<ScrubReport>;
 }

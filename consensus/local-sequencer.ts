@@ -6,7 +6,7 @@
  */
 import { AppendQueue, type GroupLimits, type PendingAppend } from './append-queue.ts';
 import { StreamVersions, type Validation, validateGroup } from './event-group.ts';
-import type { Appended, Draft, Expect } from './event-log.ts';
+import type { AppendResult, ExpectedVersion, NewEvent } from './event-log.ts';
 import { lookupsOf } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 import type { Signer } from './signing.ts';
@@ -29,7 +29,7 @@ export class LocalSequencer {
     this.#signer = signer;
   }
 
-  append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
+  append(batch: readonly NewEvent[], expect: ExpectedVersion, signal?: AbortSignal): Promise<AppendResult> {
     return this.#queue.add({ batch, expect, signal }, () => {
       this.#running ??= this.#run();
     });

@@ -14,19 +14,19 @@ import { eventKey, HEAD_KEY, INDEX_RANGES, META_KEY, readPosition, sideRange } f
 import type { LevelStore } from './level-store.ts';
 import { decodeState, encodeState } from './log-state.ts';
 
-const PIECE_ENTRIES = 2000; // LevelDB also ends a read after a megabyte.
+const CHUNK_ENTRIES = 2000; // LevelDB also ends a read after a megabyte.
 const LENGTHS_BYTES = 8;
 
 type Entries = readonly (readonly [Buffer, Buffer])[];
 
-export interface LogPiece {
+export interface LogChunk {
   /** The same in all chunks of one copy. */
   readonly position: Position;
   readonly octets: Uint8Array;
 }
 
 /** Throws `log-damaged` if the log is known to be damaged. */
-export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
+export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogChunk> {
   // Read the mutable data in full between two writes. A LevelDB snapshot held open for a slow reader would keep values
   // erased in the meantime in the files, even after its release.
   const { state, meta, sides } = await store.exclusive(async () => {
@@ -34,11 +34,11 @@ export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
     const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
     const sides: Buffer[] = [];
     for (const space of ['vault', 'checkpoints'] as const)
-      for await (const entries of paged(store.db, sideRange(space))) sides.push(encodePiece(entries));
+      for await (const entries of paged(store.db, sideRange(space))) sides.push(encodeChunk(entries));
     return { state: store.state, meta, sides };
   });
   const { position } = state;
-  const chunk = (entries: Entries): LogPiece => ({ position, octets: encodePiece(entries) });
+  const chunk = (entries: Entries): LogChunk => ({ position, octets: encodeChunk(entries) });
   for (let bytes = sides.shift(); bytes; bytes = sides.shift()) yield { position, octets: bytes };
   for await (const entries of paged(store.db, { gte: eventKey(1n), lte: eventKey(position) }))
     yield chunk(entries);
@@ -54,7 +54,7 @@ export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
 
 async function* paged(db: LevelDatabase, range: KeyRange): AsyncGenerator<Entries> {
   for (let { gte } = range; ; ) {
-    const entries = await db.entries({ ...range, gte }, PIECE_ENTRIES);
+    const entries = await db.entries({ ...range, gte }, CHUNK_ENTRIES);
     const last = entries.at(-1);
     if (!last) return;
     yield entries;
@@ -62,7 +62,7 @@ async function* paged(db: LevelDatabase, range: KeyRange): AsyncGenerator<Entrie
   }
 }
 
-function encodePiece(entries: Entries): Buffer {
+function encodeChunk(entries: Entries): Buffer {
   return Buffer.concat(
     entries.flatMap(([key, value]) => {
       const lengths = Buffer.alloc(LENGTHS_BYTES);
@@ -73,7 +73,7 @@ function encodePiece(entries: Entries): Buffer {
   );
 }
 
-function decodePiece(chunk: Buffer): WriteOperation[] {
+function decodeChunk(chunk: Buffer): WriteOperation[] {
   const operations: WriteOperation[] = [];
   for (let at = 0; at < chunk.length; ) {
     const keyAt = at + LENGTHS_BYTES;
@@ -98,7 +98,7 @@ export async function logFromCopy(folder: string): Promise<LogFromCopy> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const db = await LevelDatabase.open(join(folder, 'log'));
   return {
-    add: (chunk) => db.write(decodePiece(chunk)),
+    add: (chunk) => db.write(decodeChunk(chunk)),
     async finish() {
       const state = decodeState((await db.get(HEAD_KEY)) ?? Buffer.alloc(0));
       if (!state) throw new LogError('log-damaged', 'the copy of the log has no head');

@@ -11,7 +11,7 @@ import type { HeadFileContent } from './head-file.ts';
 import { type LevelDatabase, UNFLUSHED_BYTES } from './level-database.ts';
 import { eventKey, HEAD_KEY, positionOfEventKey, sideRange } from './level-keys.ts';
 import { decodeState, EMPTY_STATE, type LogState, xorDigest } from './log-state.ts';
-import { sideValue, storedCheck } from './side-entry.ts';
+import { sideValue, storedChecksum } from './side-entry.ts';
 
 export interface Damage {
   /** The first missing or damaged event; null if the damage is not in an event. */
@@ -61,35 +61,35 @@ function compareWithHeadFile(
   headFile: HeadFileContent | null,
   allowedLag: bigint,
 ): Omit<OpenCheck, 'state'> {
-  const bad = (position: Position | null, reason: string): Omit<OpenCheck, 'state'> => ({
+  const damagedResult = (position: Position | null, reason: string): Omit<OpenCheck, 'state'> => ({
     damage: { position, reason },
     notices: headFile?.problem ? [headFile.problem] : [],
     rewriteHeadFile: false,
   });
   if (headFile === null) {
-    if (state.writes > 0n || last > 0n) return bad(null, 'the head file is missing');
+    if (state.writes > 0n || last > 0n) return damagedResult(null, 'the head file is missing');
     return { damage: null, notices: [], rewriteHeadFile: true };
   }
-  const known = headFile.state;
-  if (known === null) return bad(null, `the head file is unreadable: ${headFile.problem}`);
-  if (known.writes > state.writes) {
-    if (known.position > state.position) {
-      const missing = `events ${state.position + 1n} to ${known.position} are missing`;
-      return bad(
+  const headFileState = headFile.state;
+  if (headFileState === null) return damagedResult(null, `the head file is unreadable: ${headFile.problem}`);
+  if (headFileState.writes > state.writes) {
+    if (headFileState.position > state.position) {
+      const missing = `events ${state.position + 1n} to ${headFileState.position} are missing`;
+      return damagedResult(
         state.position + 1n,
-        `${missing}: the head file says ${known.position}, the log ends at ${state.position}`,
+        `${missing}: the head file says ${headFileState.position}, the log ends at ${state.position}`,
       );
     }
-    return bad(
+    return damagedResult(
       null,
-      `the last ${known.writes - state.writes} changes to the vault or checkpoints are missing`,
+      `the last ${headFileState.writes - state.writes} changes to the vault or checkpoints are missing`,
     );
   }
-  if (known.writes === state.writes && Buffer.compare(known.hash, state.hash) !== 0) {
-    return bad(state.position, `the head file holds another hash of event ${state.position}`);
+  if (headFileState.writes === state.writes && Buffer.compare(headFileState.hash, state.hash) !== 0) {
+    return damagedResult(state.position, `the head file holds another hash of event ${state.position}`);
   }
   // A file that has lost its newest slot is one more write behind.
-  const behind = state.writes - known.writes;
+  const behind = state.writes - headFileState.writes;
   const notices = headFile.problem ? [`${headFile.problem}; it was rewritten from the log`] : [];
   const lagLimit = headFile.problem ? allowedLag + 1n : allowedLag;
   if (behind > lagLimit)
@@ -115,11 +115,11 @@ async function checkEnds(db: LevelDatabase, state: LogState, last: Position): Pr
   } catch (error) {
     return damageOf(error);
   }
-  return checkBack(db, state);
+  return checkRecentEvents(db, state);
 }
 
 /** The walk continues past a damaged event, because an earlier one may be damaged too. */
-async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | null> {
+async function checkRecentEvents(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let expected = state.position;
   let hash: Uint8Array | null = state.hash; // Null if the following event is missing or damaged.
   let bytes = 0;
@@ -166,7 +166,7 @@ async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | 
     for await (const chunk of db.everything(sideRange('vault'), CHECK_EVENTS)) {
       for (const [key, stored] of chunk) {
         sideValue(key, stored);
-        digest = xorDigest(digest, storedCheck(stored));
+        digest = xorDigest(digest, storedChecksum(stored));
       }
     }
   } catch (error) {

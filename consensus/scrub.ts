@@ -9,18 +9,18 @@ import { join } from 'node:path';
 import { damaged } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
 import { idKey, readPosition, sideRange, streamKey } from './level-keys.ts';
-import { verifiedPieces } from './level-read.ts';
+import { verifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 import { tablesProblem } from './leveldb/check-tables.ts';
 import { EMPTY_STATE, xorDigest } from './log-state.ts';
 import { type Damage, damageOf } from './open-check.ts';
-import { type SideSpace, sideValue, storedCheck } from './side-entry.ts';
+import { type SideSpace, sideValue, storedChecksum } from './side-entry.ts';
 import { decodeSignedHead, verifySignedHead } from './signed-head.ts';
 import { type KeyRing, verifySignature } from './signing.ts';
 
 const SIDE_ENTRIES = 500;
 /** Signatures verified in parallel. More would make mail wait for the thread pool. */
-const SIGNATURES = 16;
+const PARALLEL_SIGNATURES = 16;
 
 export interface ScrubOptions {
   readonly folder: string;
@@ -43,8 +43,8 @@ export async function scrubStore(store: LevelStore, options: ScrubOptions): Prom
     const problem = await tablesProblem(join(options.folder, 'log'), options.throttle);
     if (problem) throw new LogError('log-damaged', problem);
     await scrubEvents(store, checkedTo, options);
-    await scrubSide(store, 'vault', options);
-    await scrubSide(store, 'checkpoints', options);
+    await scrubSideEntries(store, 'vault', options);
+    await scrubSideEntries(store, 'checkpoints', options);
     return { checkedTo, damage: null, repaired: await store.repairHeadFile() };
   } catch (error) {
     const damage = damageOf(error);
@@ -55,9 +55,9 @@ export async function scrubStore(store: LevelStore, options: ScrubOptions): Prom
 
 async function scrubEvents(store: LevelStore, to: Position, options: ScrubOptions): Promise<void> {
   let started = performance.now();
-  for await (const chunk of verifiedPieces(store, 1n, to)) {
-    for (let at = 0; at < chunk.length; at += SIGNATURES) {
-      const events = chunk.slice(at, at + SIGNATURES);
+  for await (const chunk of verifiedChunks(store, 1n, to)) {
+    for (let at = 0; at < chunk.length; at += PARALLEL_SIGNATURES) {
+      const events = chunk.slice(at, at + PARALLEL_SIGNATURES);
       const valid = await Promise.all(events.map((event) => verifySignature(event, options.keys)));
       const forged = events[valid.indexOf(false)];
       if (forged) throw damaged(forged.position, `is not signed by ${forged.node}`);
@@ -79,7 +79,7 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
   }
 }
 
-async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
+async function scrubSideEntries(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
   // Read the entries and their digest together, between two writes. Read them all at once, because values erased under
   // an open iterator stay in LevelDB's files.
   const { chunks, expected } = await store.exclusive(async () => {
@@ -92,7 +92,7 @@ async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOpti
     const started = performance.now();
     for (const [key, stored] of chunk) {
       const value = sideValue(key, stored);
-      digest = xorDigest(digest, storedCheck(stored));
+      digest = xorDigest(digest, storedChecksum(stored));
       if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
     }
     await options.throttle(performance.now() - started);

@@ -17,24 +17,24 @@ export interface SideChange {
 }
 
 export function sideEntry(key: Buffer, value: Uint8Array): Buffer {
-  return Buffer.concat([checkOf(key, value), value]);
+  return Buffer.concat([checksumOf(key, value), value]);
 }
 
 /** The checksum that precedes a stored value, unverified. */
-export function storedCheck(stored: Buffer): Buffer {
+export function storedChecksum(stored: Buffer): Buffer {
   return stored.subarray(0, HASH_BYTES);
 }
 
 /** The value of a stored entry. Throws `log-damaged` when it was altered. */
 export function sideValue(key: Buffer, stored: Buffer): Buffer {
   const value = stored.subarray(HASH_BYTES);
-  if (stored.length < HASH_BYTES || !checkOf(key, value).equals(storedCheck(stored))) {
+  if (stored.length < HASH_BYTES || !checksumOf(key, value).equals(storedChecksum(stored))) {
     throw new LogError('log-damaged', 'a vault or checkpoint entry was altered on disk');
   }
   return value;
 }
 
-function checkOf(key: Buffer, value: Uint8Array): Buffer {
+function checksumOf(key: Buffer, value: Uint8Array): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(key.length);
   return hashOf(Buffer.concat([length, key, value]));

@@ -27,8 +27,8 @@ export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore 
       const path = pathOf(name);
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const header = headerOf(at);
-      const created = `${path}.new`;
-      const file = await open(created, 'w', 0o600);
+      const temporaryPath = `${path}.new`;
+      const file = await open(temporaryPath, 'w', 0o600);
       try {
         await file.writeFile(header);
         await file.writeFile(data);
@@ -37,7 +37,7 @@ export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore 
       } finally {
         await file.close();
       }
-      await rename(created, path);
+      await rename(temporaryPath, path);
       await syncFolder(folder);
     },
     async load(name) {
@@ -60,8 +60,8 @@ function headerOf(at: Head): Buffer {
 function decode(bytes: Buffer | null): { at: Head; data: Uint8Array } | null {
   if (!bytes || bytes.length < HEADER_BYTES + HASH_BYTES) return null;
   const end = bytes.length - HASH_BYTES;
-  const check = createHash('sha256').update(bytes.subarray(0, end)).digest();
-  if (!check.equals(bytes.subarray(end)) || !bytes.subarray(0, 4).equals(MAGIC)) return null;
+  const checksum = createHash('sha256').update(bytes.subarray(0, end)).digest();
+  if (!checksum.equals(bytes.subarray(end)) || !bytes.subarray(0, 4).equals(MAGIC)) return null;
   if (bytes.readUInt32BE(4) !== FORMAT) return null;
   const at = {
     position: bytes.readBigUInt64BE(12),

@@ -3,7 +3,7 @@ import type { SealedEvent } from './event-group.ts';
 import type { WriteOperation } from './level-database.ts';
 import { eventKey, HEAD_KEY, idKey, positionValue, streamKey } from './level-keys.ts';
 import { encodeState, type LogState, xorDigest } from './log-state.ts';
-import { type SideChange, sideEntry, storedCheck } from './side-entry.ts';
+import { type SideChange, sideEntry, storedChecksum } from './side-entry.ts';
 
 export interface Change {
   readonly events: readonly SealedEvent[];
@@ -17,7 +17,7 @@ export interface StoreWrite {
 }
 
 /** `stored` reads the current value of a side entry. */
-export async function writeOf(
+export async function batchForChange(
   change: Change,
   state: LogState,
   stored: (key: Buffer) => Promise<Buffer | undefined>,
@@ -36,10 +36,10 @@ export async function writeOf(
   }
   for (const { space, key, value } of change.side) {
     const old = await stored(key);
-    if (old) digests[space] = xorDigest(digests[space], storedCheck(old));
+    if (old) digests[space] = xorDigest(digests[space], storedChecksum(old));
     if (value) {
       const entry = sideEntry(key, value);
-      digests[space] = xorDigest(digests[space], storedCheck(entry));
+      digests[space] = xorDigest(digests[space], storedChecksum(entry));
       operations.push({ type: 'put', key, value: entry });
     } else operations.push({ type: 'del', key });
   }

@@ -3,7 +3,7 @@
  * back-pressure, and at most one chunk is read ahead.
  */
 import type { Position, StoredEvent, Subscription } from './event-log.ts';
-import { verifiedPieces } from './level-read.ts';
+import { verifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 
 export function followTail(
@@ -24,7 +24,7 @@ export function followTail(
     while (!stop.aborted) {
       const moved = store.moved(); // Register before reading the head, so that no change is missed.
       const head = store.state.position;
-      for await (const events of verifiedPieces(store, next, head)) {
+      for await (const events of verifiedChunks(store, next, head)) {
         for (const event of events) {
           if (stop.aborted) return;
           await on(event);

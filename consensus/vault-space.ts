@@ -9,7 +9,7 @@ import type { VaultStore } from './local-log.ts';
 import { sideValue } from './side-entry.ts';
 
 const NAME_BYTES_MAX = 512; // `data-key/` plus an email address.
-const PIECE_ENTRIES = 500;
+const CHUNK_ENTRIES = 500;
 const VALUE_BYTES_MAX = 64 * 1024; // A wrapped key is a few hundred bytes.
 
 export class VaultSpace implements VaultStore {
@@ -54,7 +54,7 @@ export class VaultSpace implements VaultStore {
 
   async names(prefix: string): Promise<string[]> {
     const found: string[] = [];
-    for await (const chunk of this.#store.db.everything(sideRange('vault'), PIECE_ENTRIES)) {
+    for await (const chunk of this.#store.db.everything(sideRange('vault'), CHUNK_ENTRIES)) {
       for (const [key] of chunk) found.push(key.toString('utf8', 1));
     }
     return found.filter((name) => name.startsWith(prefix));

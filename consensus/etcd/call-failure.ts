@@ -53,7 +53,7 @@ const REFUSALS: readonly (readonly [RefusalReason, RegExp])[] = [
 ];
 
 /** `code` and `details` of gRPC's ServiceError. */
-export function failureOf(code: status, details: string): QuorumError | EtcdRefusal {
+export function errorFromStatus(code: status, details: string): QuorumError | EtcdRefusal {
   if (DEFINITELY_NOT_APPLIED.some((start) => details.startsWith(start)))
     return new QuorumError('unavailable', details);
   switch (code) {

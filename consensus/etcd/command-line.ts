@@ -25,7 +25,7 @@ export interface MemberFiles {
   readonly peerKey: string;
 }
 
-export interface MemberStart {
+export interface MemberStartOptions {
   readonly self: MemberAddress;
   /** All members, including this one. */
   readonly members: readonly MemberAddress[];
@@ -50,11 +50,11 @@ export interface MemberStart {
 /** etcd's default and recommendation. */
 const ELECTION_HEARTBEATS = 10;
 const SNAPSHOT_COUNT = 10_000; // The default of 3.6. The earlier 100,000 keeps several hundred MB in memory.
-const HISTORY = '10m'; // A watch that falls further behind must restart.
+const COMPACTION_RETENTION = '10m'; // A watch that falls further behind must restart.
 const CORRUPT_CHECK_EVERY = '6h';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
 
-export function commandLine(version: EtcdVersion, start: MemberStart): string[] {
+export function commandLine(version: EtcdVersion, start: MemberStartOptions): string[] {
   const { self, members, files } = start;
   for (const { name } of [self, ...members])
     if (!NAME.test(name)) throw new RangeError(`invalid member name: ${JSON.stringify(name)}`);
@@ -83,18 +83,18 @@ export function commandLine(version: EtcdVersion, start: MemberStart): string[] 
     ...option('snapshot-count', String(SNAPSHOT_COUNT)),
     ...option('quota-backend-bytes', String(start.quotaBytes)),
     ...option('auto-compaction-mode', 'periodic'),
-    ...option('auto-compaction-retention', HISTORY),
+    ...option('auto-compaction-retention', COMPACTION_RETENTION),
     '--enable-grpc-gateway=false',
     ...option('logger', 'zap'),
     ...option('log-outputs', 'stderr'),
-    ...versioned(version, start.corruptCheck),
+    ...versionSpecificFlags(version, start.corruptCheck),
   ];
 }
 
 const option = (name: string, value: string): string[] => [`--${name}`, value];
 
 /** 3.6 renamed the experimental flags and 3.7 dropped the old names. `--enable-v2` exists only up to 3.5. */
-function versioned({ minor }: EtcdVersion, corruptCheck: boolean): string[] {
+function versionSpecificFlags({ minor }: EtcdVersion, corruptCheck: boolean): string[] {
   const experimental = minor < 6 ? 'experimental-' : '';
   return [
     ...(minor < 6 ? ['--enable-v2=false'] : []),

@@ -54,24 +54,25 @@ export class EndpointSet {
     const { timeoutMs, signal, kind } = options;
     const endMs = performance.now() + timeoutMs;
     let mayBeApplied = false;
-    let last: QuorumError | null = null;
+    let lastError: QuorumError | null = null;
     for (;;) {
       for (const endpoint of this.#inOrder()) {
-        const leftMs = endMs - performance.now();
+        const remainingMs = endMs - performance.now();
         const isCancelled = this.#closed || signal?.aborted === true;
-        if (leftMs <= (last ? LAST_ATTEMPT_MS : 0) || isCancelled) throw finalError(last, mayBeApplied);
+        if (remainingMs <= (lastError ? LAST_ATTEMPT_MS : 0) || isCancelled)
+          throw finalError(lastError, mayBeApplied);
         try {
-          return await send(endpoint, kind === 'change' ? leftMs : Math.min(leftMs, ATTEMPT_MS));
+          return await send(endpoint, kind === 'change' ? remainingMs : Math.min(remainingMs, ATTEMPT_MS));
         } catch (error) {
           if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
           if (!signal?.aborted) endpoint.noteFailure();
-          last = new QuorumError(error.code, withAddress(endpoint.address, error.message));
-          if (error.code === 'unclear' && kind === 'change') throw last;
+          lastError = new QuorumError(error.code, withAddress(endpoint.address, error.message));
+          if (error.code === 'unclear' && kind === 'change') throw lastError;
           if (error.code === 'unclear' && kind === 'repeatable') mayBeApplied = true;
         }
       }
-      const leftMs = endMs - performance.now();
-      if (leftMs > 0) await pause(Math.min(NEXT_ROUND_MS, leftMs));
+      const remainingMs = endMs - performance.now();
+      if (remainingMs > 0) await pause(Math.min(NEXT_ROUND_MS, remainingMs));
     }
   }
 
@@ -111,9 +112,9 @@ function withAddress(address: string, message: string): string {
 
 const isTransient = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';
 
-function finalError(last: QuorumError | null, mayBeApplied: boolean): QuorumError {
+function finalError(lastError: QuorumError | null, mayBeApplied: boolean): QuorumError {
   return new QuorumError(
     mayBeApplied ? 'unclear' : 'unavailable',
-    last?.message ?? 'no member was contacted',
+    lastError?.message ?? 'no member was contacted',
   );
 }

@@ -16,7 +16,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { QuorumError } from '../key-value-quorum.ts';
-import { failureOf } from './call-failure.ts';
+import { errorFromStatus } from './call-failure.ts';
 import { STATUS } from './cluster-messages.ts';
 import type { Method } from './method.ts';
 
@@ -111,7 +111,7 @@ export class Endpoint {
         { deadline: Date.now() + Math.max(1, endMs - performance.now()) },
         (error, response) => {
           signal?.removeEventListener('abort', abort);
-          if (error) reject(failureOf(error.code, error.details));
+          if (error) reject(errorFromStatus(error.code, error.details));
           else resolve(response as R);
         },
       );
@@ -128,7 +128,7 @@ export class Endpoint {
         stream.end();
         resolve(method.decode(bytes));
       });
-      stream.on('error', (error: ServiceError) => reject(failureOf(error.code, error.details)));
+      stream.on('error', (error: ServiceError) => reject(errorFromStatus(error.code, error.details)));
       stream.on('end', () => reject(new QuorumError('unclear', 'the stream ended without a response')));
       stream.write(method.encode(request));
     });

@@ -38,24 +38,24 @@ const COMPACT_MS = 60_000;
 
 export class EtcdAdministration {
   readonly #credentials: ClientCredentials;
-  readonly #set: EndpointSet;
-  readonly #single = new Map<string, Endpoint>();
+  readonly #endpointSet: EndpointSet;
+  readonly #endpointsByAddress = new Map<string, Endpoint>();
 
   /** `endpoints` are the `host:port` addresses used for cluster-wide calls. */
   constructor(options: { readonly endpoints: readonly string[]; readonly credentials: ClientCredentials }) {
     this.#credentials = options.credentials;
-    this.#set = new EndpointSet(options.endpoints, options.credentials);
+    this.#endpointSet = new EndpointSet(options.endpoints, options.credentials);
   }
 
   async members(): Promise<readonly Member[]> {
     const request = { timeoutMs: CALL_MS, kind: 'read' } as const;
-    return (await this.#set.call(MEMBER_LIST, null, request)).members;
+    return (await this.#endpointSet.call(MEMBER_LIST, null, request)).members;
   }
 
   /** The local view of the first member to respond, which may be stale. Returns quickly, even without a quorum. */
   async knownMembers(): Promise<readonly Member[]> {
     const request = { timeoutMs: STATUS_MS, kind: 'read' } as const;
-    const { members } = await this.#set.attempt(request, (endpoint, timeoutMs) =>
+    const { members } = await this.#endpointSet.attempt(request, (endpoint, timeoutMs) =>
       endpoint.unary(KNOWN_MEMBERS, null, { timeoutMs, leaderless: true }),
     );
     return members;
@@ -85,10 +85,10 @@ export class EtcdAdministration {
     const members = await this.members();
     const found = members.find((member) => member.id === id);
     if (found && !found.learner) return;
-    const { leader } = await this.#set.call(STATUS, null, { timeoutMs: STATUS_MS, kind: 'read' });
+    const { leader } = await this.#endpointSet.call(STATUS, null, { timeoutMs: STATUS_MS, kind: 'read' });
     const clientUrl = members.find((member) => member.id === leader)?.clientUrls[0];
     if (clientUrl === undefined) throw new QuorumError('unavailable', 'there is currently no leader');
-    await this.#at(new URL(clientUrl).host).unary(MEMBER_PROMOTE, { id }, { timeoutMs: CALL_MS });
+    await this.#endpointAt(new URL(clientUrl).host).unary(MEMBER_PROMOTE, { id }, { timeoutMs: CALL_MS });
   }
 
   /** Does nothing if the member has already been removed. */
@@ -99,22 +99,22 @@ export class EtcdAdministration {
 
   /** Status of the member at `host:port`. Works without a quorum. */
   status(address: string): Promise<MemberStatus> {
-    return this.#at(address).unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
+    return this.#endpointAt(address).unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
   }
 
   alarms(): Promise<readonly Alarm[]> {
-    return this.#set.call(ALARM_LIST, null, { timeoutMs: CALL_MS, kind: 'read' });
+    return this.#endpointSet.call(ALARM_LIST, null, { timeoutMs: CALL_MS, kind: 'read' });
   }
 
   async disarm(memberId: bigint, kind: 'no-space' | 'corrupt'): Promise<void> {
     const request = { timeoutMs: CALL_MS, kind: 'repeatable' } as const;
-    await this.#set.call(ALARM_DISARM, { memberId, kind }, request);
+    await this.#endpointSet.call(ALARM_DISARM, { memberId, kind }, request);
   }
 
   /** Drops all history before the revision. Succeeds if it has already been compacted. */
   async compact(revision: bigint): Promise<void> {
     try {
-      await this.#set.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
+      await this.#endpointSet.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
     } catch (error) {
       if (!(error instanceof QuorumError) || error.code !== 'compacted') throw error;
     }
@@ -122,29 +122,29 @@ export class EtcdAdministration {
 
   /** Returns one member's free space to the file system. Run it on one member at a time, the leader last. */
   async defragment(address: string): Promise<void> {
-    await this.#at(address).unary(DEFRAGMENT, null, { timeoutMs: DEFRAGMENT_MS, leaderless: true });
+    await this.#endpointAt(address).unary(DEFRAGMENT, null, { timeoutMs: DEFRAGMENT_MS, leaderless: true });
   }
 
   /** `leaderAddress` is `host:port`. */
   async moveLeader(leaderAddress: string, to: bigint): Promise<void> {
-    await this.#at(leaderAddress).unary(MOVE_LEADER, { id: to }, { timeoutMs: CALL_MS });
+    await this.#endpointAt(leaderAddress).unary(MOVE_LEADER, { id: to }, { timeoutMs: CALL_MS });
   }
 
   /** For calls defined in other modules (`gateway-access.ts`). */
   change<Q, R>(method: Method<Q, R>, request: Q): Promise<R> {
-    return this.#set.call(method, request, { timeoutMs: CALL_MS, kind: 'change' });
+    return this.#endpointSet.call(method, request, { timeoutMs: CALL_MS, kind: 'change' });
   }
 
   close(): void {
-    this.#set.close();
-    for (const endpoint of this.#single.values()) endpoint.close();
+    this.#endpointSet.close();
+    for (const endpoint of this.#endpointsByAddress.values()) endpoint.close();
   }
 
-  #at(address: string): Endpoint {
-    let endpoint = this.#single.get(address);
+  #endpointAt(address: string): Endpoint {
+    let endpoint = this.#endpointsByAddress.get(address);
     if (!endpoint) {
       endpoint = new Endpoint(address, this.#credentials);
-      this.#single.set(address, endpoint);
+      this.#endpointsByAddress.set(address, endpoint);
     }
     return endpoint;
   }

@@ -51,7 +51,7 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async txn(txn: Txn, options: CallOptions & { readonly signal?: AbortSignal } = {}): Promise<TxnResult> {
-    const kind = changes(txn) ? 'change' : 'read';
+    const kind = isWrite(txn) ? 'change' : 'read';
     const request = this.#keys.txn(txn);
     const { header, succeeded, results } = await this.#endpoints.attempt(
       { timeoutMs: TXN_MS, ...options, kind },
@@ -116,5 +116,5 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 }
 
-const changes = (txn: Txn): boolean =>
+const isWrite = (txn: Txn): boolean =>
   [...txn.success, ...(txn.failure ?? [])].some((operation) => operation.type !== 'range');

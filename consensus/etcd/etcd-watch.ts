@@ -8,7 +8,7 @@
  */
 import type { ServiceError } from '@grpc/grpc-js';
 import { type KeyRange, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
-import { failureOf } from './call-failure.ts';
+import { errorFromStatus } from './call-failure.ts';
 import { STATUS } from './cluster-messages.ts';
 import type { Endpoint, Stream } from './endpoint.ts';
 import type { EndpointSet } from './endpoint-set.ts';
@@ -17,14 +17,14 @@ import { WATCH, type WatchMessage, type WatchResponse } from './watch-messages.t
 
 const OPEN_MS = 5_000; // Total across all members.
 const PROBE_EVERY_MS = 1_000;
-const SILENCE_MS = 5_000; // A loaded member responds late. This allows for three elections.
+const IDLE_TIMEOUT_MS = 5_000; // A loaded member responds late. This allows for three elections.
 
 type OnChanges = (changes: readonly WatchChange[], revision: bigint) => void;
 
 export class EtcdWatch implements Watch {
   readonly done: Promise<void>;
   readonly #keys: KeySpace;
-  readonly #on: OnChanges;
+  readonly #onChanges: OnChanges;
   #end: (failure?: Error) => void = () => {};
   #stream: Stream | null = null;
   #ended = false;
@@ -33,10 +33,10 @@ export class EtcdWatch implements Watch {
     endpoints: EndpointSet,
     keys: KeySpace,
     request: KeyRange & { readonly from?: bigint },
-    on: OnChanges,
+    onChanges: OnChanges,
   ) {
     this.#keys = keys;
-    this.#on = on;
+    this.#onChanges = onChanges;
     this.done = new Promise((resolve, reject) => {
       this.#end = (failure) => {
         if (this.#ended) return;
@@ -86,12 +86,12 @@ export class EtcdWatch implements Watch {
           fail(error as Error);
         }
       });
-      const lost = (error: Error): void => {
+      const onStreamLost = (error: Error): void => {
         liveness.stop();
         fail(error);
       };
-      stream.on('error', (error: ServiceError) => lost(lossOf(error)));
-      stream.on('end', () => lost(new QuorumError('unavailable', 'the watch stream ended')));
+      stream.on('error', (error: ServiceError) => onStreamLost(streamError(error)));
+      stream.on('end', () => onStreamLost(new QuorumError('unavailable', 'the watch stream ended')));
       stream.write(WATCH.encode(create));
     });
     try {
@@ -124,7 +124,7 @@ export class EtcdWatch implements Watch {
     return {
       seen,
       stands: () => {
-        timeoutMs = SILENCE_MS;
+        timeoutMs = IDLE_TIMEOUT_MS;
         probing = true;
       },
       stop: () => clearInterval(timer),
@@ -132,23 +132,23 @@ export class EtcdWatch implements Watch {
   }
 
   #handleResponse(response: WatchResponse): void {
-    if (response.canceled) throw cancelOf(response);
+    if (response.canceled) throw cancellationError(response);
     const changes = response.changes.map((change) => this.#keys.ownChange(change));
     const last = changes.at(-1);
-    if (last) this.#on(changes, last.value.modRevision);
+    if (last) this.#onChanges(changes, last.value.modRevision);
   }
 }
 
 async function isResponsive(endpoint: Endpoint): Promise<boolean> {
   try {
-    await endpoint.unary(STATUS, null, { timeoutMs: SILENCE_MS, leaderless: true });
+    await endpoint.unary(STATUS, null, { timeoutMs: IDLE_TIMEOUT_MS, leaderless: true });
     return true;
   } catch (error) {
     return !(error instanceof QuorumError) || error.code === 'denied'; // A rejection also proves that the member is alive.
   }
 }
 
-function cancelOf({ compactRevision, cancelReason }: WatchResponse): QuorumError {
+function cancellationError({ compactRevision, cancelReason }: WatchResponse): QuorumError {
   if (compactRevision !== 0n)
     return new QuorumError('compacted', `changes before revision ${compactRevision} have been compacted`);
   const denied = /permission denied|user name is empty/.test(cancelReason);
@@ -156,8 +156,8 @@ function cancelOf({ compactRevision, cancelReason }: WatchResponse): QuorumError
 }
 
 /** A watch changes nothing, so a lost one is never `unclear`. */
-function lossOf(error: ServiceError): Error {
-  const failure = failureOf(error.code, error.details);
+function streamError(error: ServiceError): Error {
+  const failure = errorFromStatus(error.code, error.details);
   const unclear = failure instanceof QuorumError && failure.code === 'unclear';
   return unclear ? new QuorumError('unavailable', failure.message) : failure;
 }

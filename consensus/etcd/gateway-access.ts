@@ -22,22 +22,27 @@ import type { EtcdAdministration } from './etcd-administration.ts';
 export const ROOT_USER = 'root';
 
 /** Keys that all gateways write: the log with its payloads and checkpoints, the vault, claims, locks and used tokens. */
-const SHARED = ['events/', 'blob/', 'checkpoint/', 'vault/', 'spool/', 'lock/', 'token/'];
+const SHARED_KEY_PREFIXES = ['events/', 'blob/', 'checkpoint/', 'vault/', 'spool/', 'lock/', 'token/'];
 /** Keys that each gateway writes only for itself. */
-const OWN = ['ack/', 'node/', 'alive/'];
+const PER_NODE_KEY_PREFIXES = ['ack/', 'node/', 'alive/'];
 
 /** `prefix` is the one given to EtcdQuorum, and `node` is the gateway's id. */
 export function gatewayPermissions(prefix: string, node: string): Permission[] {
   return [
-    { access: 'read', ...folder(prefix) },
+    { access: 'read', ...prefixRange(prefix) },
     { access: 'read-write', key: `${prefix}head` },
-    ...SHARED.map((name): Permission => ({ access: 'read-write', ...folder(prefix + name) })),
-    ...OWN.map((name): Permission => ({ access: 'read-write', key: prefix + name + node })),
+    ...SHARED_KEY_PREFIXES.map(
+      (name): Permission => ({ access: 'read-write', ...prefixRange(prefix + name) }),
+    ),
+    ...PER_NODE_KEY_PREFIXES.map((name): Permission => ({ access: 'read-write', key: prefix + name + node })),
   ];
 }
 
 /** `0` is the character after `/`. */
-const folder = (path: string): { key: string; end: string } => ({ key: path, end: `${path.slice(0, -1)}0` });
+const prefixRange = (path: string): { key: string; end: string } => ({
+  key: path,
+  end: `${path.slice(0, -1)}0`,
+});
 
 /** Each voter has its own superuser, so that access can be revoked when the gateway is removed. */
 export const administratorOf = (node: string): string => `${ROOT_USER}-${node}`;
@@ -46,44 +51,47 @@ export const administratorOf = (node: string): string => `${ROOT_USER}-${node}`;
  * Enables authentication, after which only certificates of known users are accepted. The caller's certificate must have
  * full rights, as root or as the administrator of `node`.
  */
-export async function enableAccess(administration: EtcdAdministration, node?: string): Promise<void> {
-  await unlessExists(administration.change(ROLE_ADD, { name: ROOT_USER }));
-  await unlessExists(administration.change(USER_ADD, { name: ROOT_USER }));
+export async function enableAuthentication(administration: EtcdAdministration, node?: string): Promise<void> {
+  await ignoreIfExists(administration.change(ROLE_ADD, { name: ROOT_USER }));
+  await ignoreIfExists(administration.change(USER_ADD, { name: ROOT_USER }));
   await administration.change(USER_GRANT_ROLE, { user: ROOT_USER, role: ROOT_USER });
-  if (node !== undefined) await admitAdministrator(administration, node);
+  if (node !== undefined) await grantAdministratorAccess(administration, node);
   await administration.change(AUTH_ENABLE, null);
 }
 
 /** `node` is also the common name of the gateway's client certificate. */
-export async function admitGateway(
+export async function grantGatewayAccess(
   administration: EtcdAdministration,
   prefix: string,
   node: string,
 ): Promise<void> {
-  await unlessExists(administration.change(ROLE_ADD, { name: node }));
+  await ignoreIfExists(administration.change(ROLE_ADD, { name: node }));
   for (const permission of gatewayPermissions(prefix, node))
     await administration.change(ROLE_GRANT, { role: node, permission });
-  await unlessExists(administration.change(USER_ADD, { name: node }));
+  await ignoreIfExists(administration.change(USER_ADD, { name: node }));
   await administration.change(USER_GRANT_ROLE, { user: node, role: node });
 }
 
-export async function admitAdministrator(administration: EtcdAdministration, node: string): Promise<void> {
+export async function grantAdministratorAccess(
+  administration: EtcdAdministration,
+  node: string,
+): Promise<void> {
   const user = administratorOf(node);
-  await unlessExists(administration.change(USER_ADD, { name: user }));
+  await ignoreIfExists(administration.change(USER_ADD, { name: user }));
   await administration.change(USER_GRANT_ROLE, { user, role: ROOT_USER });
 }
 
-export async function dismissGateway(administration: EtcdAdministration, node: string): Promise<void> {
-  await unless('absent', administration.change(USER_DELETE, { name: administratorOf(node) }));
-  await unless('absent', administration.change(USER_DELETE, { name: node }));
-  await unless('absent', administration.change(ROLE_DELETE, { name: node }));
+export async function revokeGatewayAccess(administration: EtcdAdministration, node: string): Promise<void> {
+  await ignoreRefusal('absent', administration.change(USER_DELETE, { name: administratorOf(node) }));
+  await ignoreRefusal('absent', administration.change(USER_DELETE, { name: node }));
+  await ignoreRefusal('absent', administration.change(ROLE_DELETE, { name: node }));
 }
 
-const unlessExists = (done: Promise<unknown>): Promise<void> => unless('exists', done);
+const ignoreIfExists = (call: Promise<unknown>): Promise<void> => ignoreRefusal('exists', call);
 
-async function unless(reason: EtcdRefusal['reason'], done: Promise<unknown>): Promise<void> {
+async function ignoreRefusal(reason: EtcdRefusal['reason'], call: Promise<unknown>): Promise<void> {
   try {
-    await done;
+    await call;
   } catch (error) {
     if (!(error instanceof EtcdRefusal) || error.reason !== reason) throw error;
   }

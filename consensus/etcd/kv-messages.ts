@@ -22,7 +22,6 @@ import {
 } from './method.ts';
 import {
   bytes,
-  chosenInteger,
   encode,
   type Field,
   FieldReader,
@@ -30,6 +29,7 @@ import {
   integer,
   type MessageFields,
   message,
+  oneofInteger,
   text,
 } from './protobuf.ts';
 
@@ -84,10 +84,10 @@ function rangeFields(request: RangeRequest): MessageFields {
 function compareFields(compare: Compare): MessageFields {
   if ('modRevision' in compare) {
     const { key, modRevision } = compare;
-    return [integer(2, COMPARE_TARGET.mod), text(3, key), chosenInteger(6, modRevision)];
+    return [integer(2, COMPARE_TARGET.mod), text(3, key), oneofInteger(6, modRevision)];
   }
   const { key, createRevision } = compare;
-  return [integer(2, COMPARE_TARGET.create), text(3, key), chosenInteger(5, createRevision)];
+  return [integer(2, COMPARE_TARGET.create), text(3, key), oneofInteger(5, createRevision)];
 }
 
 /** RequestOp.request, a oneof. */

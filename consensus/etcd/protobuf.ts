@@ -25,10 +25,10 @@ export type MessageFields = readonly Field[];
 
 /** int64, uint64, enum or bool; left out when 0. */
 export const integer = (number: number, value: bigint | number): Field =>
-  BigInt(value) === 0n ? null : chosenInteger(number, value);
+  BigInt(value) === 0n ? null : oneofInteger(number, value);
 
 /** A member of a oneof: written even when it is 0. */
-export function chosenInteger(number: number, value: bigint | number): Field {
+export function oneofInteger(number: number, value: bigint | number): Field {
   const content = BigInt.asUintN(64, BigInt(value));
   const tag = (number << 3) | VARINT;
   const contentBytes = varintBytes(content);
@@ -113,21 +113,21 @@ export class ProtobufError extends Error {
 export class FieldReader {
   number = 0;
   readonly #octets: Uint8Array;
-  #at = 0;
+  #offset = 0;
   #wireType = VARINT;
-  #read = true;
+  #valueConsumed = true;
 
   constructor(bytes: Uint8Array) {
     this.#octets = bytes;
   }
 
   next(): boolean {
-    if (!this.#read) this.#skip();
-    if (this.#at >= this.#octets.length) return false;
+    if (!this.#valueConsumed) this.#skip();
+    if (this.#offset >= this.#octets.length) return false;
     const tag = Number(this.#varint());
     this.number = Math.floor(tag / 8);
     this.#wireType = tag % 8;
-    this.#read = false;
+    this.#valueConsumed = false;
     return true;
   }
 
@@ -167,11 +167,11 @@ export class FieldReader {
   #expect(wireType: number): void {
     if (this.#wireType !== wireType)
       throw new ProtobufError(`field ${this.number} has wire type ${this.#wireType}, not ${wireType}`);
-    this.#read = true;
+    this.#valueConsumed = true;
   }
 
   #skip(): void {
-    this.#read = true;
+    this.#valueConsumed = true;
     if (this.#wireType === VARINT) this.#varint();
     else if (this.#wireType === LENGTH_DELIMITED) this.#take(Number(this.#varint()));
     else if (this.#wireType === FIXED64) this.#take(8);
@@ -180,10 +180,10 @@ export class FieldReader {
   }
 
   #take(length: number): Uint8Array {
-    const end = this.#at + length;
+    const end = this.#offset + length;
     if (end > this.#octets.length) throw new ProtobufError('a field ends beyond its message');
-    const taken = this.#octets.subarray(this.#at, end);
-    this.#at = end;
+    const taken = this.#octets.subarray(this.#offset, end);
+    this.#offset = end;
     return taken;
   }
 
@@ -193,7 +193,7 @@ export class FieldReader {
     let scale = 1;
     let high = 0n;
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
-      const byte = this.#octets[this.#at++];
+      const byte = this.#octets[this.#offset++];
       if (byte === undefined) throw new ProtobufError('a number ends beyond its message');
       if (count < 7) {
         low += (byte & 0x7f) * scale;

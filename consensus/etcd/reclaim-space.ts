@@ -44,12 +44,15 @@ export async function reclaimSpace(
   return { beforeBytes, afterBytes, disarmed: active.length, left };
 }
 
-type Known = { readonly address: string; readonly status: Awaited<ReturnType<EtcdAdministration['status']>> };
+type RespondingMember = {
+  readonly address: string;
+  readonly status: Awaited<ReturnType<EtcdAdministration['status']>>;
+};
 
-const isLeader = ({ status }: Known): boolean => status.leader === status.memberId;
+const isLeader = ({ status }: RespondingMember): boolean => status.leader === status.memberId;
 
 async function statuses(administration: EtcdAdministration, addresses: readonly string[]) {
-  const known: Known[] = [];
+  const known: RespondingMember[] = [];
   const left: string[] = [];
   for (const address of addresses) {
     try {

@@ -11,7 +11,7 @@
  * See: etcd server/storage/wal (doc.go, walpb/record.proto), raftpb HardState and Entry; unchanged from 3.0 to 3.6.
  */
 import { crc32c } from '../leveldb/crc32c.ts';
-import { bytes, chosenInteger, encode, FieldReader, ProtobufError } from './protobuf.ts';
+import { bytes, encode, FieldReader, oneofInteger, ProtobufError } from './protobuf.ts';
 
 const FRAME_BYTES = 8;
 const LENGTH_MASK = (1n << 56n) - 1n;
@@ -20,13 +20,13 @@ const STATE = 3n;
 const CRC = 4n;
 
 /** raftpb.HardState. */
-interface State {
+interface HardState {
   readonly term: bigint;
   readonly vote: bigint;
   readonly commit: bigint;
 }
 
-export interface CommitOfAll {
+export interface CommitRecord {
   /** Where to write the record. The rest of the segment is truncated. */
   readonly offset: number;
   readonly octets: Uint8Array;
@@ -35,8 +35,8 @@ export interface CommitOfAll {
 }
 
 /** Takes the whole newest segment. Returns null if all its entries are committed or it cannot be parsed. */
-export function commitOfAll(segment: Buffer): CommitOfAll | null {
-  let state: State | null = null;
+export function commitRecordFor(segment: Buffer): CommitRecord | null {
+  let state: HardState | null = null;
   let last = 0n;
   let offset = 0;
   let sum = 0;
@@ -53,10 +53,10 @@ export function commitOfAll(segment: Buffer): CommitOfAll | null {
   }
   if (!state || last <= state.commit) return null;
   const { term, vote } = state;
-  const data = encode([chosenInteger(1, term), chosenInteger(2, vote), chosenInteger(3, last)]);
+  const data = encode([oneofInteger(1, term), oneofInteger(2, vote), oneofInteger(3, last)]);
   const record = encode([
-    chosenInteger(1, STATE),
-    chosenInteger(2, crc32c(data, 0, data.length, sum)),
+    oneofInteger(1, STATE),
+    oneofInteger(2, crc32c(data, 0, data.length, sum)),
     bytes(3, data),
   ]);
   return { offset, octets: framed(record), entries: last - state.commit };
@@ -97,7 +97,7 @@ function* recordsOf(segment: Buffer): Generator<WalRecord> {
   }
 }
 
-function stateOf(data: Uint8Array): State {
+function stateOf(data: Uint8Array): HardState {
   const values = [0n, 0n, 0n, 0n];
   const reader = new FieldReader(data);
   while (reader.next()) if (reader.number <= 3) values[reader.number] = reader.unsigned();
@@ -114,8 +114,8 @@ function indexOf(entry: Uint8Array): bigint {
 function framed(record: Uint8Array): Buffer {
   const padding = (FRAME_BYTES - (record.length % FRAME_BYTES)) % FRAME_BYTES;
   const out = Buffer.alloc(FRAME_BYTES + record.length + padding);
-  const mark = padding === 0 ? 0n : BigInt(0x80 | padding) << 56n;
-  out.writeBigUInt64LE(BigInt(record.length) | mark, 0);
+  const paddingFlag = padding === 0 ? 0n : BigInt(0x80 | padding) << 56n;
+  out.writeBigUInt64LE(BigInt(record.length) | paddingFlag, 0);
   out.set(record, FRAME_BYTES);
   return out;
 }

@@ -23,7 +23,7 @@ export class AckWriter {
   #acked = -1n;
   #ackedMs = 0;
   #running: Promise<void> | null = null;
-  #again = false;
+  #rerunRequested = false;
   #cancel: (() => void) | null = null;
   #closed = false;
 
@@ -42,7 +42,7 @@ export class AckWriter {
 
   /** Writes the current head unless it is already published. One write runs at a time. */
   write(): Promise<void> {
-    this.#again = true;
+    this.#rerunRequested = true;
     this.#running ??= this.#run().finally(() => {
       this.#running = null;
     });
@@ -56,8 +56,8 @@ export class AckWriter {
   }
 
   async #run(): Promise<void> {
-    while (this.#again && !this.#closed) {
-      this.#again = false;
+    while (this.#rerunRequested && !this.#closed) {
+      this.#rerunRequested = false;
       const { quorum, node, clock, timeoutMs } = this.#ports;
       const { position, hash, generation } = this.#ports.head();
       const isKnown = position === this.#acked && clock.elapsedMs() - this.#ackedMs < RENEW_MS;

@@ -36,20 +36,20 @@ export class Applier {
   async #write(events: readonly SealedEvent[]): Promise<void> {
     // The watch and the response to our own append both deliver the same events, and the slower one ends here.
     if (events.every(({ event }) => event.position <= this.#store.head.position)) return;
-    let fresh: readonly SealedEvent[] = [];
+    let unstored: readonly SealedEvent[] = [];
     try {
       await this.#store.write((head) => {
-        fresh = events.filter(({ event }) => event.position > head.position);
-        const first = fresh[0]?.event;
+        unstored = events.filter(({ event }) => event.position > head.position);
+        const first = unstored[0]?.event;
         const follows = first?.position === head.position + 1n && Buffer.compare(first.prev, head.hash) === 0;
-        if (!follows) fresh = [];
-        this.#versions.note(fresh);
-        return fresh;
+        if (!follows) unstored = [];
+        this.#versions.note(unstored);
+        return unstored;
       });
     } catch (error) {
       this.#versions.clear(); // The cache may hold versions from the failed write.
       throw error;
     }
-    if (fresh.length > 0) this.#onStored(fresh.map(({ event }) => event));
+    if (unstored.length > 0) this.#onStored(unstored.map(({ event }) => event));
   }
 }

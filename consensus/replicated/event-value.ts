@@ -18,8 +18,8 @@ import { BLOBS } from './quorum-keys.ts';
 /** Larger bodies go to a blob. 100 events must fit one 1 MiB transaction, and most are under a kilobyte. */
 export const INLINE_BODY_BYTES_MAX = 64 * 1024;
 /** The lower limit for a group that would otherwise be too large for one transaction. */
-export const CROWDED_BODY_BYTES_MAX = 2 * 1024;
-const PIECE_BYTES = 512 * 1024;
+export const LARGE_GROUP_BODY_BYTES_MAX = 2 * 1024;
+const CHUNK_BYTES = 512 * 1024;
 const BODY_BYTES_MAX = 2 * 1024 * 1024; // The maximum payload and reason, plus a margin.
 const WHOLE = 1;
 const SHORT = 2;
@@ -27,7 +27,7 @@ const DIGEST_BYTES = 32;
 const SHORT_BYTES = 1 + DIGEST_BYTES + 4;
 
 /** Identifies the blob that holds the body of a short form. */
-export interface BlobName {
+export interface BlobRef {
   readonly sha256: string;
   readonly bytes: number;
 }
@@ -59,24 +59,24 @@ export function bodyOf({ id, reason, payload }: Pick<StoredEvent, 'id' | 'reason
 export function blobPuts(body: Uint8Array): Extract<Operation, { type: 'put' }>[] {
   const sha256 = digestOf('sha256', body);
   const puts: Extract<Operation, { type: 'put' }>[] = [];
-  for (let n = Math.ceil(body.length / PIECE_BYTES) - 1; n >= 0; n--) {
-    const value = body.subarray(n * PIECE_BYTES, (n + 1) * PIECE_BYTES);
-    puts.push({ type: 'put', key: pieceKey({ sha256 }, n), value });
+  for (let n = Math.ceil(body.length / CHUNK_BYTES) - 1; n >= 0; n--) {
+    const value = body.subarray(n * CHUNK_BYTES, (n + 1) * CHUNK_BYTES);
+    puts.push({ type: 'put', key: blobChunkKey({ sha256 }, n), value });
   }
   return puts;
 }
 
-export function pieceKey({ sha256 }: Pick<BlobName, 'sha256'>, chunk: number): string {
+export function blobChunkKey({ sha256 }: Pick<BlobRef, 'sha256'>, chunk: number): string {
   return `${BLOBS}${sha256}/${chunk}`;
 }
 
 /** Keys of all chunks, in order. */
-export function pieceKeys(blob: BlobName): string[] {
-  return Array.from({ length: Math.ceil(blob.bytes / PIECE_BYTES) }, (_, n) => pieceKey(blob, n));
+export function blobChunkKeys(blob: BlobRef): string[] {
+  return Array.from({ length: Math.ceil(blob.bytes / CHUNK_BYTES) }, (_, n) => blobChunkKey(blob, n));
 }
 
 /** The blob that a value refers to; null if it has none or is malformed. */
-export function blobOf(value: Uint8Array): BlobName | null {
+export function blobOf(value: Uint8Array): BlobRef | null {
   if (value[0] !== SHORT || value.length <= SHORT_BYTES) return null;
   const data = Buffer.from(value.buffer, value.byteOffset, value.length);
   const bytes = data.readUInt32BE(1 + DIGEST_BYTES);
@@ -104,8 +104,8 @@ export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | 
 
 /** The unverified event hash in a value; null if the value is too short. */
 export function hashOfValue(value: Uint8Array): Uint8Array | null {
-  const sealBytes = DIGEST_BYTES + 64;
-  return value.length <= sealBytes ? null : value.subarray(-sealBytes, -64);
+  const trailerBytes = DIGEST_BYTES + 64;
+  return value.length <= trailerBytes ? null : value.subarray(-trailerBytes, -64);
 }
 
 function partsOf(body: Buffer): [Buffer, Buffer, Buffer] {

@@ -7,7 +7,7 @@ const CONTENDER_MS = 250; // A gateway that appended within this time counts as 
 const PAUSE_MS_MAX = 50; // Far longer than a transaction within one site. Between sites the other gateways need longer anyway.
 const ROUND_TRIP_WEIGHT = 0.2; // Weight of the newest sample in the moving average.
 
-export class FairTurns {
+export class AppendFairness {
   readonly #node: string;
   readonly #random: () => number;
   readonly #lastSeen = new Map<string, number>();

@@ -7,7 +7,7 @@ import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { decodeMeta, encodeHead, encodeMeta, FLOOR, HEAD, META, type Meta } from './quorum-keys.ts';
 
 /** Idempotent. Rejects with `fenced` if the quorum already holds another log or generation. */
-export async function formLog(quorum: KeyValueQuorum, meta: Meta, head: Head): Promise<void> {
+export async function initialiseLog(quorum: KeyValueQuorum, meta: Meta, head: Head): Promise<void> {
   const value = encodeHead(head);
   const { succeeded, results } = await quorum.txn({
     compare: [{ key: META, createRevision: 0n }],
@@ -20,7 +20,7 @@ export async function formLog(quorum: KeyValueQuorum, meta: Meta, head: Head): P
   });
   if (succeeded) return;
   const [found] = results[0]?.type === 'range' ? results[0].values : [];
-  const known = found ? decodeMeta(found.value) : null;
-  if (known?.clusterId === meta.clusterId && known.generation === meta.generation) return;
+  const existing = found ? decodeMeta(found.value) : null;
+  if (existing?.clusterId === meta.clusterId && existing.generation === meta.generation) return;
   throw new QuorumError('fenced', 'the quorum already holds another log');
 }

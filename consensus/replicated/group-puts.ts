@@ -8,8 +8,8 @@ import {
   blobPuts,
   bodyBytes,
   bodyOf,
-  CROWDED_BODY_BYTES_MAX,
   INLINE_BODY_BYTES_MAX,
+  LARGE_GROUP_BODY_BYTES_MAX,
   shortValue,
   wholeValue,
 } from './event-value.ts';
@@ -27,7 +27,7 @@ export interface GroupPuts {
 
 export function putsOf(sealed: readonly SealedEvent[]): GroupPuts {
   const inlineBytes = sealed.reduce((sum, one) => sum + (isLarge(one) ? 0 : one.record.length), 0);
-  const bodyMax = inlineBytes > EVENTS_BYTES_MAX ? CROWDED_BODY_BYTES_MAX : INLINE_BODY_BYTES_MAX;
+  const bodyMax = inlineBytes > EVENTS_BYTES_MAX ? LARGE_GROUP_BODY_BYTES_MAX : INLINE_BODY_BYTES_MAX;
   const events: Put[] = [];
   const blobs: Put[][] = [];
   for (const one of sealed) {

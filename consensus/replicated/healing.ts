@@ -17,7 +17,7 @@ import { QuorumEvents } from './quorum-events.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { finishRebuild, rebuildLog } from './rebuild-log.ts';
 
-export interface HealingPorts {
+export interface RepairPorts {
   readonly store: StoreOptions;
   readonly quorum: KeyValueQuorum;
   readonly peers: PeerLog;
@@ -26,7 +26,7 @@ export interface HealingPorts {
 }
 
 /** Opens the store, rebuilding it if it is damaged and that is possible. Throws `log-damaged` if it cannot be opened at all. */
-export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
+export async function openRepaired(ports: RepairPorts): Promise<LevelStore> {
   await finishRebuild(ports.store.folder);
   let store: LevelStore | null = null;
   let problem: string;
@@ -42,13 +42,13 @@ export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
   if (fetched === null) return store ?? (await LevelStore.open(ports.store));
   await store?.close();
   await finishRebuild(ports.store.folder);
-  const healed = await LevelStore.open(ports.store);
-  healed.notices.push(repairNotice(problem, fetched));
-  return healed;
+  const repaired = await LevelStore.open(ports.store);
+  repaired.notices.push(repairNotice(problem, fetched));
+  return repaired;
 }
 
 /** Rebuilds the damaged log of a running gateway. Returns a description of the repair, or an empty string if none was possible. */
-export async function heal(store: LevelStore, ports: HealingPorts): Promise<string> {
+export async function repairLog(store: LevelStore, ports: RepairPorts): Promise<string> {
   const { damage } = store;
   if (!damage || damage.foreign) return '';
   const fetched = await tryRebuild(ports, store.db);
@@ -64,7 +64,7 @@ function repairNotice(problem: string, fetched: number): string {
 }
 
 /** Returns the number of events fetched from elsewhere, or null if the rebuild failed. */
-async function tryRebuild(ports: HealingPorts, db: LevelDatabase | null): Promise<number | null> {
+async function tryRebuild(ports: RepairPorts, db: LevelDatabase | null): Promise<number | null> {
   try {
     // Some corrupt bytes make LevelDB abort the process, so it must not read tables with bad checksums.
     const isReadable = db !== null && (await tablesProblem(join(ports.store.folder, 'log'))) === '';
@@ -78,18 +78,20 @@ async function tryRebuild(ports: HealingPorts, db: LevelDatabase | null): Promis
 }
 
 /** The latest head known to have been durable on this gateway, or else the quorum's head. */
-async function knownHead({ store, view }: HealingPorts, local: LevelDatabase | null): Promise<Head | null> {
+async function knownHead({ store, view }: RepairPorts, local: LevelDatabase | null): Promise<Head | null> {
   const file = (await readHeadFile(join(store.folder, 'head')))?.state ?? null;
   const stored = await local?.get(HEAD_KEY).catch(() => undefined);
-  const inLevel = stored ? decodeState(stored) : null;
-  const known = [file, inLevel].filter((state) => state !== null).sort((a, b) => Number(b.writes - a.writes));
+  const levelDbState = stored ? decodeState(stored) : null;
+  const known = [file, levelDbState]
+    .filter((state) => state !== null)
+    .sort((a, b) => Number(b.writes - a.writes));
   if (known[0]) return known[0];
   await view.refresh();
   return view.head;
 }
 
 /** Reads events from the quorum, and from other gateways for those below its floor. */
-function remoteSource({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
+function remoteSource({ quorum, peers, view, timeoutMs }: RepairPorts): PeerLog {
   const events = new QuorumEvents(quorum, view, timeoutMs);
   return {
     async *segments(from: Position) {

@@ -13,7 +13,7 @@ import { VaultSpace } from '#consensus/vault-space.ts';
 import { Applier, type OnStored } from './applier.ts';
 import { importSegments } from './import-segments.ts';
 import { Replica } from './replica.ts';
-import { followingEvent, levelReplicaStore } from './replica-store.ts';
+import { decodeNextEvent, levelReplicaStore } from './replica-store.ts';
 import { REPLICATION_TIMING } from './timing.ts';
 import { VaultMirror } from './vault-mirror.ts';
 
@@ -40,7 +40,7 @@ export async function importRecords(ports: ImportPorts, records: AsyncIterable<U
   const verify = (event: StoredEvent): Promise<boolean> => verifySignature(event, keys);
   const shouldContinue = (): boolean => true;
   await importSegments(
-    { store, applier, follows: followingEvent, changesKeys, verify, shouldContinue },
+    { store, applier, follows: decodeNextEvent, changesKeys, verify, shouldContinue },
     records,
   );
 }
@@ -57,7 +57,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     store: levelReplicaStore(local.files),
     peers: { segments: noSegments },
     verify: (event) => verifySignature(event, keys),
-    follows: followingEvent,
+    follows: decodeNextEvent,
     mayWrite: () => false,
     random: Math.random,
   });

@@ -5,14 +5,14 @@
 import type { SealedEvent } from '#consensus/event-group.ts';
 import { LogError, type StoredEvent } from '#consensus/event-log.ts';
 import type { Applier } from './applier.ts';
-import type { Follows, ReplicaStore } from './replica-store.ts';
+import type { NextEventDecoder, ReplicaStore } from './replica-store.ts';
 
-const PIECE_EVENTS = 500; // Events per write.
+const CHUNK_EVENTS = 500; // Events per write.
 
 export interface SegmentPorts {
   readonly store: Pick<ReplicaStore, 'head'>;
   readonly applier: Pick<Applier, 'apply'>;
-  readonly follows: Follows;
+  readonly follows: NextEventDecoder;
   /** True for an event that may change the key ring. It is stored before the next event is verified. */
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   /** Whether the event is signed by a gateway authorised at its position. */
@@ -37,7 +37,7 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
     if (!sealed) break;
     chunk.push(sealed);
     last = sealed.event;
-    if (chunk.length >= PIECE_EVENTS || ports.changesKeys(sealed.event)) await flush();
+    if (chunk.length >= CHUNK_EVENTS || ports.changesKeys(sealed.event)) await flush();
     if (!ports.shouldContinue(sealed.event)) break;
   }
   await flush();

@@ -10,29 +10,29 @@ import { ackKey, decodeAck } from './quorum-keys.ts';
 
 const POLL_MS = 500; // Poll interval while appends are waiting. Bounds the delay that a lost watch can cause.
 
-export interface PairAck {
+export interface StandbyOptions {
   /** Node id of the standby. */
   readonly standby: string;
 }
 
-export interface PairPorts extends PairAck {
+export interface StandbyGatePorts extends StandbyOptions {
   readonly quorum: KeyValueQuorum;
   readonly clock: LogClock;
   readonly timeoutMs: number;
 }
 
-export class PairGate {
-  readonly #ports: PairPorts;
+export class StandbyAckGate {
+  readonly #ports: StandbyGatePorts;
   readonly #waiting: { position: Position; resolve: () => void }[] = [];
   readonly #watches = new Map<string, Watch>();
   #acked: Position = 0n;
   #isAlive = true; // Assumed until the first poll.
-  #alone = 0n;
+  #unreplicatedEvents = 0n;
   #polling: Promise<void> | null = null;
   #cancel: (() => void) | null = null;
   #closed = false;
 
-  constructor(ports: PairPorts) {
+  constructor(ports: StandbyGatePorts) {
     this.#ports = ports;
   }
 
@@ -43,7 +43,7 @@ export class PairGate {
 
   /** Number of events acknowledged while stored only on this gateway. */
   get alone(): bigint {
-    return this.#alone;
+    return this.#unreplicatedEvents;
   }
 
   /** Resolves when the standby has the log up to `last`, or is down. */
@@ -53,7 +53,8 @@ export class PairGate {
     this.#waiting.push({ position: last, resolve });
     void this.#poll();
     await promise;
-    if (last > this.#acked) this.#alone += last - (first > this.#acked ? first - 1n : this.#acked);
+    if (last > this.#acked)
+      this.#unreplicatedEvents += last - (first > this.#acked ? first - 1n : this.#acked);
   }
 
   close(): void {
@@ -109,10 +110,10 @@ export class PairGate {
   }
 
   #release(): void {
-    const held = this.#waiting.splice(0);
-    for (const one of held) {
-      if (!this.#isAlive || one.position <= this.#acked) one.resolve();
-      else this.#waiting.push(one);
+    const waiters = this.#waiting.splice(0);
+    for (const waiter of waiters) {
+      if (!this.#isAlive || waiter.position <= this.#acked) waiter.resolve();
+      else this.#waiting.push(waiter);
     }
   }
 }

@@ -14,7 +14,7 @@ export class PendingAppends {
   /** Deadline of each append on the monotonic clock, in milliseconds. */
   readonly #deadlines = new WeakMap<PendingAppend, number>();
   /** Appends with an unknown outcome, and the head revision they were sent at. */
-  readonly #doubts = new Map<PendingAppend, bigint>();
+  readonly #inDoubt = new Map<PendingAppend, bigint>();
   #waiting: readonly PendingAppend[] = [];
 
   constructor(queue: AppendQueue) {
@@ -41,14 +41,14 @@ export class PendingAppends {
 
   /** Marks appends sent at this head revision as in doubt. Returns those that were not in doubt before. */
   markInDoubt(waiting: readonly PendingAppend[], revision: bigint): PendingAppend[] {
-    const fresh = waiting.filter((one) => !this.#doubts.has(one));
-    for (const one of fresh) this.#doubts.set(one, revision);
-    return fresh;
+    const newlyInDoubt = waiting.filter((append) => !this.#inDoubt.has(append));
+    for (const append of newlyInDoubt) this.#inDoubt.set(append, revision);
+    return newlyInDoubt;
   }
 
   /** Marks appends as definitely not committed. */
   clearDoubt(waiting: readonly PendingAppend[]): void {
-    for (const one of waiting) this.#doubts.delete(one);
+    for (const append of waiting) this.#inDoubt.delete(append);
   }
 
   /**
@@ -57,8 +57,8 @@ export class PendingAppends {
    */
   noteValidated(validations: readonly Validation[], revision: bigint): void {
     for (const { waiting, appended } of validations) {
-      const sentAt = this.#doubts.get(waiting);
-      if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#doubts.delete(waiting);
+      const sentAt = this.#inDoubt.get(waiting);
+      if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#inDoubt.delete(waiting);
     }
   }
 
@@ -69,7 +69,7 @@ export class PendingAppends {
       if (!this.#waiting.includes(waiting)) continue;
       settled.add(waiting);
       // Found in the log after an unknown outcome, so this append recorded it and it is not a repeat.
-      const isOwn = this.#doubts.delete(waiting) && appended?.repeated;
+      const isOwn = this.#inDoubt.delete(waiting) && appended?.repeated;
       if (isOwn) waiting.resolve({ ...appended, repeated: false });
       else settle();
     }
@@ -77,10 +77,10 @@ export class PendingAppends {
   }
 
   /** Rejects the given appends (default: all) with the error, or with `unresolved` if they are in doubt. */
-  reject(error: unknown, given: readonly PendingAppend[] = this.#waiting): void {
-    const rejected = new Set(given);
+  reject(error: unknown, appends: readonly PendingAppend[] = this.#waiting): void {
+    const rejected = new Set(appends);
     for (const waiting of rejected) {
-      const isInDoubt = this.#doubts.delete(waiting);
+      const isInDoubt = this.#inDoubt.delete(waiting);
       waiting.reject(isInDoubt ? unresolved('no clear answer from the quorum') : error);
     }
     this.#waiting = this.#waiting.filter((waiting) => !rejected.has(waiting));

@@ -4,7 +4,7 @@
  */
 import type { Position } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, keyAfter } from '../key-value-quorum.ts';
-import { blobOf, pieceKey, pieceKeys, recordOfValue } from './event-value.ts';
+import { blobChunkKey, blobChunkKeys, blobOf, recordOfValue } from './event-value.ts';
 import { EVENTS, eventKey, FLOOR, HEAD, positionOf } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 
@@ -75,9 +75,9 @@ export class QuorumEvents {
   async recordOf({ value }: KeyValue): Promise<Buffer | null> {
     const blob = blobOf(value);
     if (!blob) return recordOfValue(value, null);
-    const range = { key: pieceKey(blob, 0), end: keyAfter(pieceKey(blob, 9)) };
+    const range = { key: blobChunkKey(blob, 0), end: keyAfter(blobChunkKey(blob, 9)) };
     const { values } = await this.#quorum.range(range, { timeoutMs: this.#timeoutMs });
-    const keys = new Set(pieceKeys(blob));
+    const keys = new Set(blobChunkKeys(blob));
     const body = Buffer.concat(values.filter(({ key }) => keys.has(key)).map((chunk) => chunk.value));
     return recordOfValue(value, body);
   }

@@ -42,7 +42,7 @@ export class QuorumTail {
   readonly #ports: TailPorts;
   #watch: Watch | null = null;
   #running: Promise<void> | null = null;
-  #again = false;
+  #rerunRequested = false;
   #blocked: { position: Position; reason: string } | null = null;
   #cancelPoll: (() => void) | null = null;
   #closed = false;
@@ -77,7 +77,7 @@ export class QuorumTail {
 
   /** Resolves when the local log has reached the head or cannot advance for now. */
   advance(): Promise<void> {
-    this.#again = true;
+    this.#rerunRequested = true;
     this.#running ??= this.#run().finally(() => {
       this.#running = null;
     });
@@ -125,8 +125,8 @@ export class QuorumTail {
   }
 
   async #run(): Promise<void> {
-    while (this.#again && !this.#closed) {
-      this.#again = false;
+    while (this.#rerunRequested && !this.#closed) {
+      this.#rerunRequested = false;
       try {
         while (!this.#closed && (await this.#step()));
       } catch (error) {

@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LogClock } from '../checkpoints.ts';
-import type { Head, LogObstacle } from '../event-log.ts';
+import type { Head, WriteBlocker } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { decodeHead, decodeMeta, FLOOR, HEAD, META } from './quorum-keys.ts';
 
@@ -31,9 +31,9 @@ export class QuorumView {
   #head: QuorumHead | null = null;
   #floor: Head | null = null;
   #floorRevision = 0n;
-  #altered = '';
-  #fenced: string | null = null;
-  #lost = 'the quorum was not reached yet';
+  #tamperReason = '';
+  #fencedReason: string | null = null;
+  #noQuorumReason = 'the quorum was not reached yet';
   /** When there was last no problem. */
   #healthyAtMs: number;
 
@@ -64,19 +64,19 @@ export class QuorumView {
 
   /** Why this gateway is excluded from the quorum's generation; empty if it is not. */
   get fenced(): string {
-    return this.#fenced ?? '';
+    return this.#fencedReason ?? '';
   }
 
   /** Why the quorum does not accept our appends; empty if it does. */
   get problem(): string {
-    return this.#fenced ?? (this.#lost || this.#altered);
+    return this.#fencedReason ?? (this.#noQuorumReason || this.#tamperReason);
   }
 
   /** `problem` as a code; null if there is none. */
-  get obstacle(): LogObstacle | null {
-    if (this.#fenced !== null) return 'fenced';
-    if (this.#lost !== '') return 'no-quorum';
-    return this.#altered === '' ? null : 'quorum-altered';
+  get obstacle(): WriteBlocker | null {
+    if (this.#fencedReason !== null) return 'fenced';
+    if (this.#noQuorumReason !== '') return 'no-quorum';
+    return this.#tamperReason === '' ? null : 'quorum-altered';
   }
 
   /** How long the problem has lasted, in milliseconds; 0 if there is none. */
@@ -86,7 +86,7 @@ export class QuorumView {
 
   /** Records that a majority has responded. */
   noteContact(): void {
-    this.#lost = '';
+    this.#noQuorumReason = '';
     this.#noteHealthy();
   }
 
@@ -110,22 +110,26 @@ export class QuorumView {
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
       if (error.code === 'fenced') this.#fence(error.message);
-      else this.#lost = `no quorum: ${error.message}`;
+      else this.#noQuorumReason = `no quorum: ${error.message}`;
       return null;
     }
   }
 
   noteHead({ value, modRevision }: KeyValue): void {
-    const known = this.#head;
-    if (this.#fenced !== null || (known && modRevision <= known.revision)) return;
+    const previous = this.#head;
+    if (this.#fencedReason !== null || (previous && modRevision <= previous.revision)) return;
     const head = decodeHead(value);
     if (!head) this.#noteAltered('the head in the quorum cannot be read');
-    else if (known && head.position < known.position) {
-      this.#noteAltered(`the head in the quorum went back from ${known.position} to ${head.position}`);
-    } else if (known && head.position === known.position && Buffer.compare(head.hash, known.hash) !== 0) {
+    else if (previous && head.position < previous.position) {
+      this.#noteAltered(`the head in the quorum went back from ${previous.position} to ${head.position}`);
+    } else if (
+      previous &&
+      head.position === previous.position &&
+      Buffer.compare(head.hash, previous.hash) !== 0
+    ) {
       this.#noteAltered(`the head in the quorum is another event ${head.position}`);
     } else {
-      this.#altered = '';
+      this.#tamperReason = '';
       this.#head = { ...head, revision: modRevision };
       this.#noteHealthy();
     }
@@ -133,7 +137,7 @@ export class QuorumView {
 
   /** Records a head written by our own transaction. */
   noteOwnHead(head: QuorumHead): void {
-    if (this.#fenced !== null || (this.#head && head.revision <= this.#head.revision)) return;
+    if (this.#fencedReason !== null || (this.#head && head.revision <= this.#head.revision)) return;
     this.#head = head;
   }
 
@@ -164,11 +168,11 @@ export class QuorumView {
   }
 
   #noteAltered(what: string): void {
-    this.#altered = what;
+    this.#tamperReason = what;
   }
 
   #fence(reason: string): void {
-    this.#fenced = reason;
+    this.#fencedReason = reason;
     this.#head = null; // Nothing of that history may be followed.
   }
 

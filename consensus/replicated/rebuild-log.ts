@@ -19,9 +19,9 @@ import { eventKey, sideRange } from '../level-keys.ts';
 import { LevelStore, type StoreOptions } from '../level-store.ts';
 import type { PeerLog } from '../peer-log.ts';
 import { type SideChange, type SideSpace, sideValue } from '../side-entry.ts';
-import { followingEvent } from './replica-store.ts';
+import { decodeNextEvent } from './replica-store.ts';
 
-const PIECE_EVENTS = 500; // Events per write. Each write costs two syncs.
+const CHUNK_EVENTS = 500; // Events per write. Each write costs two syncs.
 const SIDE_ENTRIES = 500;
 
 export interface RebuildOptions {
@@ -57,7 +57,8 @@ export async function rebuildLog({
     if (Buffer.compare(store.state.hash, goal.hash) !== 0) {
       throw new LogError('log-damaged', `event ${goal.position} differs on the other gateways`);
     }
-    if (local) for (const space of ['vault', 'checkpoints'] as const) await copySide(store, local, space);
+    if (local)
+      for (const space of ['vault', 'checkpoints'] as const) await copySideEntries(store, local, space);
   } finally {
     await store.close();
   }
@@ -93,8 +94,8 @@ async function copyEvents(store: LevelStore, local: LevelDatabase, goal: Head): 
     const { position } = store.state;
     if (position >= goal.position) return;
     const range = { gte: eventKey(position + 1n), lte: eventKey(goal.position) };
-    const records = await readOr(() => local.values(range, PIECE_EVENTS), []);
-    if ((await add(store, records)) < records.length || records.length === 0) return;
+    const records = await readOr(() => local.values(range, CHUNK_EVENTS), []);
+    if ((await appendVerified(store, records)) < records.length || records.length === 0) return;
   }
 }
 
@@ -110,21 +111,21 @@ async function fetchEvents(
   for await (const record of source.segments(store.state.position + 1n)) {
     chunk.push(Buffer.from(record));
     const isLast = store.state.position + BigInt(chunk.length) >= goal.position;
-    if (chunk.length < PIECE_EVENTS && !isLast) continue;
-    const added = await add(store, chunk);
+    if (chunk.length < CHUNK_EVENTS && !isLast) continue;
+    const added = await appendVerified(store, chunk);
     fetched += added;
     if (added < chunk.length || isLast || singleChunk) return fetched;
     chunk = [];
   }
-  return fetched + (await add(store, chunk));
+  return fetched + (await appendVerified(store, chunk));
 }
 
 /** Verifies and writes the records that continue the chain. Returns their number. */
-async function add(store: LevelStore, records: readonly Buffer[]): Promise<number> {
+async function appendVerified(store: LevelStore, records: readonly Buffer[]): Promise<number> {
   const events: SealedEvent[] = [];
   let { position, hash } = store.state;
   for (const record of records) {
-    const sealed = followingEvent(record, position + 1n, hash);
+    const sealed = decodeNextEvent(record, position + 1n, hash);
     if (!sealed) break;
     events.push(sealed);
     ({ position, hash } = sealed.event);
@@ -136,7 +137,7 @@ async function add(store: LevelStore, records: readonly Buffer[]): Promise<numbe
 }
 
 /** Copies the intact side entries. The vault is later reconciled with the quorum for missing and erased entries. */
-async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
+async function copySideEntries(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
   const chunks = local.everything(sideRange(space), SIDE_ENTRIES);
   for (;;) {
     const next = await readOr(() => chunks.next(), { done: true as const, value: undefined });

@@ -43,9 +43,9 @@ export function recordOfEvent(event: StoredEvent): Buffer {
 }
 
 /** Decodes a remote record that must be at `position` and follow `prev`. Returns null if it does not. */
-export type Follows = (record: Buffer, position: Position, prev: Uint8Array) => SealedEvent | null;
+export type NextEventDecoder = (record: Buffer, position: Position, prev: Uint8Array) => SealedEvent | null;
 
-export const followingEvent: Follows = (record, position, prev) => {
+export const decodeNextEvent: NextEventDecoder = (record, position, prev) => {
   try {
     return { event: checkedEvent(record, position, prev), record };
   } catch {

@@ -7,20 +7,20 @@
 import type { LogClock } from '../checkpoints.ts';
 import { StreamVersions } from '../event-group.ts';
 import {
-  type Appended,
-  type Draft,
-  type Expect,
+  type AppendResult,
+  type ExpectedVersion,
   type Head,
   LogError,
-  type LogObstacle,
+  type NewEvent,
   type Position,
   type StoredEvent,
+  type WriteBlocker,
 } from '../event-log.ts';
 import type { KeyValueQuorum } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Signer } from '../signing.ts';
 import { Applier, type OnStored } from './applier.ts';
-import { FairTurns } from './fair-turns.ts';
+import { AppendFairness } from './fair-turns.ts';
 import type { SegmentPorts } from './import-segments.ts';
 import { QuorumEvents } from './quorum-events.ts';
 import { QuorumTail } from './quorum-tail.ts';
@@ -56,7 +56,7 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     const { quorum, store, clock, timing, signer, random } = options;
     const versions = new StreamVersions();
-    const turns = new FairTurns(signer.node, random);
+    const turns = new AppendFairness(signer.node, random);
     const view = new QuorumView({ ...options, lookTimeoutMs: timing.lookTimeoutMs });
     const events = new QuorumEvents(quorum, view, timing.txnTimeoutMs);
     const tamper = new TamperWatch({ quorum, store, view, events, timeoutMs: timing.txnTimeoutMs });
@@ -79,7 +79,7 @@ export class Replica {
     return this.tail.start();
   }
 
-  append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
+  append(batch: readonly NewEvent[], expect: ExpectedVersion, signal?: AbortSignal): Promise<AppendResult> {
     return this.#sequencer.append(batch, expect, signal);
   }
 
@@ -99,7 +99,7 @@ export class Replica {
   }
 
   /** `problem` as a code. */
-  get obstacle(): LogObstacle | null {
+  get obstacle(): WriteBlocker | null {
     return this.view.obstacle ?? (this.tail.blocked ? 'quorum-altered' : null);
   }
 

@@ -8,12 +8,12 @@
  */
 import { type LogClock, SYSTEM_CLOCK } from '../checkpoints.ts';
 import {
-  type Appended,
-  type Draft,
-  type Expect,
+  type AppendResult,
+  type ExpectedVersion,
   type Head,
   LogError,
   type LogStatus,
+  type NewEvent,
   type StoredEvent,
 } from '../event-log.ts';
 import type { KeyValueQuorum } from '../key-value-quorum.ts';
@@ -23,17 +23,17 @@ import type { ScrubReport } from '../scrub.ts';
 import { verifySignature } from '../signing.ts';
 import { VaultSpace } from '../vault-space.ts';
 import { AckWriter } from './ack-writer.ts';
-import { type HealingPorts, heal, openHealed } from './healing.ts';
-import { type PairAck, PairGate } from './pair-gate.ts';
+import { openRepaired, type RepairPorts, repairLog } from './healing.ts';
+import { StandbyAckGate, type StandbyOptions } from './pair-gate.ts';
 import { QuorumView } from './quorum-view.ts';
 import { Replica } from './replica.ts';
-import { followingEvent, levelReplicaStore } from './replica-store.ts';
+import { decodeNextEvent, levelReplicaStore } from './replica-store.ts';
 import { ReplicatedVault } from './replicated-vault.ts';
 import { SharedCheckpoints } from './shared-checkpoints.ts';
 import { REPLICATION_TIMING, type ReplicationTiming } from './timing.ts';
 import { VaultMirror } from './vault-mirror.ts';
 
-const HEAL_MS = 30_000; // Interval between repair attempts, since an unreachable gateway may come back.
+const REPAIR_INTERVAL_MS = 30_000; // Interval between repair attempts, since an unreachable gateway may come back.
 
 export interface ReplicatedLogOptions extends LevelLogOptions {
   readonly quorum: KeyValueQuorum;
@@ -47,7 +47,7 @@ export interface ReplicatedLogOptions extends LevelLogOptions {
   /** True for an event that may change the key ring. Later events are verified only after `onStored` has seen it. */
   readonly changesKeys?: (event: Pick<StoredEvent, 'stream'>) => boolean;
   /** Set on the only voter of a pair, whose appends wait for the standby. */
-  readonly ackWait?: PairAck;
+  readonly ackWait?: StandbyOptions;
   /** Set on the standby of a pair, which acknowledges immediately because the voter waits for it. */
   readonly ackAtOnce?: boolean;
   readonly timing?: Partial<ReplicationTiming>;
@@ -59,32 +59,32 @@ export class ReplicatedEventLog extends LevelLog {
   readonly #replica: Replica;
   readonly #mirror: VaultMirror;
   readonly #acks: AckWriter;
-  readonly #shared: SharedCheckpoints;
-  readonly #pair: PairGate | null;
+  readonly #sharedCheckpoints: SharedCheckpoints;
+  readonly #standbyGate: StandbyAckGate | null;
 
-  readonly #healing: HealingPorts;
+  readonly #repairPorts: RepairPorts;
   readonly #clock: LogClock;
-  #healed: Promise<string> | null = null;
-  #cancelHeal: (() => void) | null = null;
+  #repairing: Promise<string> | null = null;
+  #cancelRepair: (() => void) | null = null;
 
-  private constructor(options: ReplicatedLogOptions, parts: LevelLogParts, healing: HealingPorts) {
+  private constructor(options: ReplicatedLogOptions, parts: LevelLogParts, repairPorts: RepairPorts) {
     super(options, parts);
     const { quorum, clusterId, signer, keys, ackWait, clock = SYSTEM_CLOCK } = options;
     const { store } = parts;
     const timing = { ...REPLICATION_TIMING, ...options.timing };
-    const { timeoutMs } = healing;
-    this.#healing = healing;
+    const { timeoutMs } = repairPorts;
+    this.#repairPorts = repairPorts;
     this.#clock = clock;
     this.#mode = options.mode;
-    this.#shared = new SharedCheckpoints({
+    this.#sharedCheckpoints = new SharedCheckpoints({
       ...{ quorum, clusterId, signer, keys, timeoutMs },
       everyEvents: timing.checkpointEvents,
     });
     const onStored = (events: readonly StoredEvent[]): void => {
       options.onStored?.(events);
-      this.#shared.note(events);
+      this.#sharedCheckpoints.note(events);
       if (options.ackAtOnce) void this.#acks.write();
-      void this.#shared.write();
+      void this.#sharedCheckpoints.write();
     };
     this.#replica = new Replica({
       ...{ quorum, clusterId, signer, clock, timing, onStored },
@@ -92,7 +92,7 @@ export class ReplicatedEventLog extends LevelLog {
       store: levelReplicaStore(store),
       generation: Math.max(options.generation ?? 1, store.state.generation),
       verify: (event) => verifySignature(event, keys),
-      follows: followingEvent,
+      follows: decodeNextEvent,
       mayWrite: (position) => keys(signer.node, position) !== null,
       changesKeys: options.changesKeys ?? (() => false),
       random: Math.random,
@@ -103,7 +103,7 @@ export class ReplicatedEventLog extends LevelLog {
     const vault = { quorum, clusterId, signer, keys, timeoutMs, local: new VaultSpace(store) };
     this.vault = new ReplicatedVault(vault);
     this.#mirror = new VaultMirror({ ...vault, store, clock });
-    this.#pair = ackWait ? new PairGate({ ...ackWait, quorum, clock, timeoutMs }) : null;
+    this.#standbyGate = ackWait ? new StandbyAckGate({ ...ackWait, quorum, clock, timeoutMs }) : null;
   }
 
   /** Throws `log-damaged` if LevelDB cannot open its files and no other gateway is available to repair from. */
@@ -111,15 +111,15 @@ export class ReplicatedEventLog extends LevelLog {
     const { quorum, peers, clusterId, generation = 1, clock = SYSTEM_CLOCK } = options;
     const { lookTimeoutMs, txnTimeoutMs } = { ...REPLICATION_TIMING, ...options.timing };
     const view = new QuorumView({ quorum, clusterId, generation, lookTimeoutMs, clock });
-    const healing = {
+    const repairPorts = {
       store: { ...options, headFileTrails: true },
       quorum,
       peers,
       view,
       timeoutMs: txnTimeoutMs,
     };
-    const store = await openHealed(healing);
-    const log = new ReplicatedEventLog(options, await LevelLog.partsOf(store, options), healing);
+    const store = await openRepaired(repairPorts);
+    const log = new ReplicatedEventLog(options, await LevelLog.partsOf(store, options), repairPorts);
     await log.#replica.start();
     const vaultSynced = log.#mirror.start();
     if (log.#replica.problem === '') await vaultSynced; // Without a quorum the sync fails and is retried later.
@@ -129,12 +129,12 @@ export class ReplicatedEventLog extends LevelLog {
   }
 
   async append(
-    batch: readonly Draft[],
-    options: { expect: Expect; signal?: AbortSignal },
-  ): Promise<Appended> {
+    batch: readonly NewEvent[],
+    options: { expect: ExpectedVersion; signal?: AbortSignal },
+  ): Promise<AppendResult> {
     if (this.closing.signal.aborted) throw new LogError('no-quorum', 'the event log is closed');
     const appended = await this.#replica.append(batch, options.expect, options.signal);
-    await this.#pair?.wait(appended);
+    await this.#standbyGate?.wait(appended);
     return appended;
   }
 
@@ -163,16 +163,16 @@ export class ReplicatedEventLog extends LevelLog {
   override async scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
     const report = await super.scrub(options);
     if (!report.damage) return report;
-    const repaired = await this.#heal();
+    const repaired = await this.#repair();
     return repaired === '' ? report : { ...(await super.scrub(options)), repaired };
   }
 
   /** Settles pending appends, ends subscriptions and closes the files. The caller closes the quorum. */
   async close(): Promise<void> {
-    this.#cancelHeal?.();
-    await this.#healed;
+    this.#cancelRepair?.();
+    await this.#repairing;
     await this.#replica.close();
-    this.#pair?.close();
+    this.#standbyGate?.close();
     await this.#acks.close();
     await this.#mirror.close();
     this.closing.abort();
@@ -182,28 +182,28 @@ export class ReplicatedEventLog extends LevelLog {
   /** Repairs damage found by a read without waiting for the scrub. */
   #watchDamage(): void {
     const check = (): void => {
-      if (this.store.damage) void this.#heal();
-      this.#cancelHeal = this.#clock.after(HEAL_MS, check);
+      if (this.store.damage) void this.#repair();
+      this.#cancelRepair = this.#clock.after(REPAIR_INTERVAL_MS, check);
     };
-    this.#cancelHeal = this.#clock.after(HEAL_MS, check);
+    this.#cancelRepair = this.#clock.after(REPAIR_INTERVAL_MS, check);
   }
 
-  async #heal(): Promise<string> {
-    this.#healed ??= heal(this.store, this.#healing);
+  async #repair(): Promise<string> {
+    this.#repairing ??= repairLog(this.store, this.#repairPorts);
     try {
-      return await this.#healed;
+      return await this.#repairing;
     } finally {
-      this.#healed = null;
+      this.#repairing = null;
     }
   }
 
   #notice(): string {
-    const pair = this.#pair;
-    const alone =
-      pair && !pair.isStandbyAlive
-        ? `the standby is away; ${pair.alone} events are stored on this gateway only`
+    const standbyGate = this.#standbyGate;
+    const standbyWarning =
+      standbyGate && !standbyGate.isStandbyAlive
+        ? `the standby is away; ${standbyGate.alone} events are stored on this gateway only`
         : '';
-    return [this.#replica.tamper.warning, this.#mirror.refused, alone]
+    return [this.#replica.tamper.warning, this.#mirror.refused, standbyWarning]
       .filter((text) => text !== '')
       .join('; ');
   }

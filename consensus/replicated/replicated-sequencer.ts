@@ -14,17 +14,17 @@
 import { AppendQueue, type GroupLimits, type PendingAppend } from '../append-queue.ts';
 import { type SealedEvent, type StreamVersions, type Validation, validateGroup } from '../event-group.ts';
 import {
-  type Appended,
+  type AppendResult,
   BATCH_EVENTS_MAX,
-  type Draft,
-  type Expect,
+  type ExpectedVersion,
   LogError,
+  type NewEvent,
   type Position,
   type StoredEvent,
 } from '../event-log.ts';
 import { QuorumError, type TxnResult } from '../key-value-quorum.ts';
 import type { Signer } from '../signing.ts';
-import type { FairTurns } from './fair-turns.ts';
+import type { AppendFairness } from './fair-turns.ts';
 import { BlobWriter, putsOf } from './group-puts.ts';
 import { PendingAppends } from './pending-appends.ts';
 import { FETCH_EVENTS } from './quorum-events.ts';
@@ -43,7 +43,7 @@ const REMOVED = 'this gateway was removed from the cluster';
 export interface SequencerPorts extends ReplicaPorts {
   readonly tail: QuorumTail;
   readonly versions: StreamVersions;
-  readonly turns: FairTurns;
+  readonly turns: AppendFairness;
   readonly signer: Signer;
   /** False once this gateway's signature is no longer valid. An event from it would then block all other gateways. */
   readonly mayWrite: (position: Position) => boolean;
@@ -74,7 +74,7 @@ export class ReplicatedSequencer {
   }
 
   /** Fails fast if this gateway is fenced or appends have been blocked for a while. */
-  append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
+  append(batch: readonly NewEvent[], expect: ExpectedVersion, signal?: AbortSignal): Promise<AppendResult> {
     const { view, timing } = this.#ports;
     if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
     if (view.problemDurationMs >= timing.appendTimeoutMs)
@@ -186,9 +186,9 @@ export class ReplicatedSequencer {
       if (code !== 'unclear' && code !== 'no-space') throw error;
       const own = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
       const sent = own.map(({ waiting }) => waiting);
-      const doubted = this.#pending.markInDoubt(sent, attempt.head.revision);
+      const newlyInDoubt = this.#pending.markInDoubt(sent, attempt.head.revision);
       if (code === 'unclear') throw error;
-      return this.#onNoSpace(attempt, doubted, error as QuorumError);
+      return this.#onNoSpace(attempt, newlyInDoubt, error as QuorumError);
     }
     view.noteContact();
     turns.noteRoundTrip(clock.elapsedMs() - startedMs);
@@ -237,7 +237,7 @@ export class ReplicatedSequencer {
    */
   async #onNoSpace(
     { head }: Attempt,
-    doubted: readonly PendingAppend[],
+    newlyInDoubt: readonly PendingAppend[],
     refusal: QuorumError,
   ): Promise<void> {
     const { view, tail } = this.#ports;
@@ -246,7 +246,7 @@ export class ReplicatedSequencer {
       await tail.advance();
       return;
     }
-    this.#pending.clearDoubt(doubted);
+    this.#pending.clearDoubt(newlyInDoubt);
     throw refusal;
   }
 

@@ -13,10 +13,10 @@ import {
 } from '../key-value-quorum.ts';
 import type { VaultStore } from '../local-log.ts';
 import {
-  checkOfEntry,
-  ERASED,
+  entryChecksum,
   entryKey,
   erasureKey,
+  LOCAL_ERASURE_PREFIX,
   signedEntry,
   type VaultContext,
   valueOfEntry,
@@ -39,8 +39,8 @@ export class ReplicatedVault implements VaultStore {
 
   async get(name: string): Promise<Uint8Array | null> {
     checkName(name);
-    const known = await this.#local(name);
-    if (known) return known;
+    const localValue = await this.#local(name);
+    if (localValue) return localValue;
     const found = await this.#asLogError(() => this.#find(name));
     return found ? this.#valueOf(found) : null;
   }
@@ -58,38 +58,39 @@ export class ReplicatedVault implements VaultStore {
     checkName(name);
     const stored = await this.#asLogError(() => this.#withRetries(() => this.#replaceOnce(name, from, to)));
     if (stored !== 'replaced') return false;
-    const check = checkOfEntry(name, from);
-    await this.#ports.local.put(ERASED + check, this.#erasureOf(check));
+    const check = entryChecksum(name, from);
+    await this.#ports.local.put(LOCAL_ERASURE_PREFIX + check, this.#erasureOf(check));
     await this.#ports.local.put(name, to);
     return true;
   }
 
   async names(prefix: string): Promise<string[]> {
-    return (await this.#ports.local.names(prefix)).filter((name) => !name.startsWith(ERASED));
+    return (await this.#ports.local.names(prefix)).filter((name) => !name.startsWith(LOCAL_ERASURE_PREFIX));
   }
 
   async delete(name: string): Promise<void> {
     checkName(name);
     const erasures = await this.#asLogError(() => this.#withRetries(() => this.#eraseOnce(name)));
     // Store the erasures first, so that a generation starting at this moment has them too.
-    for (const { check, value } of erasures) await this.#ports.local.put(ERASED + check, value);
+    for (const { check, value } of erasures) await this.#ports.local.put(LOCAL_ERASURE_PREFIX + check, value);
     await this.#ports.local.delete(name);
   }
 
   /** Returns the stored value, or null to retry. */
   async #putOnce(name: string, value: Uint8Array, onlyIfAbsent: boolean): Promise<Uint8Array | null> {
     const key = entryKey(name);
-    const erasure = { key: erasureKey(checkOfEntry(name, value)), createRevision: 0n };
+    const erasure = { key: erasureKey(entryChecksum(name, value)), createRevision: 0n };
     const found = await this.#find(name);
-    const before = found && this.#valueOf(found);
-    if (before && (onlyIfAbsent || Buffer.compare(before, value) === 0)) return before;
+    const current = found && this.#valueOf(found);
+    if (current && (onlyIfAbsent || Buffer.compare(current, value) === 0)) return current;
     const compare = [{ key, modRevision: found?.modRevision ?? 0n }, erasure];
     const entry: Operation = { type: 'put', key, value: signedEntry(key, value, this.#ports) };
     const failure: Operation[] = [{ type: 'range', key: erasure.key }];
     const { succeeded, results } = await this.#txn(compare, [entry], failure);
     if (succeeded) return value;
-    const [barred] = results[0]?.type === 'range' ? results[0].values : [];
-    if (barred) throw new LogError('version-conflict', 'this vault entry was erased and cannot be restored');
+    const [erasureRecord] = results[0]?.type === 'range' ? results[0].values : [];
+    if (erasureRecord)
+      throw new LogError('version-conflict', 'this vault entry was erased and cannot be restored');
     return null;
   }
 
@@ -97,17 +98,17 @@ export class ReplicatedVault implements VaultStore {
   async #replaceOnce(name: string, from: Uint8Array, to: Uint8Array): Promise<'replaced' | 'other' | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
-    const before = found && this.#valueOf(found);
-    if (!found || !before) return 'other';
-    if (Buffer.compare(before, to) === 0) return 'replaced';
-    if (Buffer.compare(before, from) !== 0) return 'other';
-    const old = checkOfEntry(name, from);
-    const barred = { key: erasureKey(checkOfEntry(name, to)), createRevision: 0n };
+    const current = found && this.#valueOf(found);
+    if (!found || !current) return 'other';
+    if (Buffer.compare(current, to) === 0) return 'replaced';
+    if (Buffer.compare(current, from) !== 0) return 'other';
+    const old = entryChecksum(name, from);
+    const erasureRecord = { key: erasureKey(entryChecksum(name, to)), createRevision: 0n };
     const success: Operation[] = [
       { type: 'put', key, value: signedEntry(key, to, this.#ports) },
       { type: 'put', key: erasureKey(old), value: this.#erasureOf(old) },
     ];
-    const compare = [{ key, modRevision: found.modRevision }, barred];
+    const compare = [{ key, modRevision: found.modRevision }, erasureRecord];
     return (await this.#txn(compare, success, [])).succeeded ? 'replaced' : null;
   }
 
@@ -115,9 +116,9 @@ export class ReplicatedVault implements VaultStore {
   async #eraseOnce(name: string): Promise<{ check: string; value: Uint8Array }[] | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
-    const known = await this.#local(name);
-    const values = [found && this.#valueOf(found), known].filter((value) => value !== null);
-    const checks = new Set(values.map((value) => checkOfEntry(name, value)));
+    const localValue = await this.#local(name);
+    const values = [found && this.#valueOf(found), localValue].filter((value) => value !== null);
+    const checks = new Set(values.map((value) => entryChecksum(name, value)));
     const erasures = [...checks].map((check) => ({ check, value: this.#erasureOf(check) }));
     if (!found && erasures.length === 0) return [];
     const puts = erasures.map(
@@ -183,5 +184,5 @@ export class ReplicatedVault implements VaultStore {
 }
 
 function checkName(name: string): void {
-  if (name.startsWith(ERASED)) throw new TypeError('the vault name is reserved for erasures');
+  if (name.startsWith(LOCAL_ERASURE_PREFIX)) throw new TypeError('the vault name is reserved for erasures');
 }

@@ -41,8 +41,8 @@ export function decodeCheckpoint(
   }
   for (const encoded of Array.isArray(lines) ? lines : []) {
     const signed = typeof encoded === 'string' ? decodeSignedHead(Buffer.from(encoded)) : null;
-    const fits = signed?.position === position && signed.clusterId === clusterId;
-    if (fits && signed.purpose === 'checkpoint' && verifySignedHead(signed, keys))
+    const matches = signed?.position === position && signed.clusterId === clusterId;
+    if (matches && signed.purpose === 'checkpoint' && verifySignedHead(signed, keys))
       heads.set(signed.node, signed);
   }
   return heads;
@@ -50,7 +50,7 @@ export function decodeCheckpoint(
 
 export class SharedCheckpoints {
   readonly #ports: CheckpointPorts;
-  readonly #due: SignedHead[] = [];
+  readonly #unpublished: SignedHead[] = [];
 
   constructor(ports: CheckpointPorts) {
     this.#ports = ports;
@@ -61,20 +61,20 @@ export class SharedCheckpoints {
     const { clusterId, signer, everyEvents } = this.#ports;
     for (const event of events) {
       if (event.position % BigInt(everyEvents) !== 0n) continue;
-      this.#due.push(signHead('checkpoint', event, { clusterId, signer, atMs: event.atMs }));
+      this.#unpublished.push(signHead('checkpoint', event, { clusterId, signer, atMs: event.atMs }));
     }
   }
 
   /** Publishes the signed checkpoints. Any that fail are kept for the next call. */
   async write(): Promise<void> {
-    while (this.#due.length > 0) {
+    while (this.#unpublished.length > 0) {
       try {
-        await this.#add(this.#due[0]!);
+        await this.#add(this.#unpublished[0]!);
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
         return;
       }
-      this.#due.shift();
+      this.#unpublished.shift();
     }
   }
 

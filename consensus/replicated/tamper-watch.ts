@@ -12,7 +12,7 @@ import { EVENTS, eventKey, FLOOR, positionOf } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { type ReplicaStore, recordOfEvent } from './replica-store.ts';
 
-const KNOWN_MAX = 4000; // Number of verified positions to remember. A watch mostly repeats recent changes.
+const VERIFIED_MAX = 4000; // Number of verified positions to remember. A watch mostly repeats recent changes.
 const SUSPECTS_MAX = 1000; // Any more are found by the next sweep.
 const SWEEP_KEYS = 5000; // Keys per range read, without values: about 200 KiB.
 
@@ -26,7 +26,7 @@ export interface TamperPorts {
 
 export class TamperWatch {
   readonly #ports: TamperPorts;
-  readonly #known = new Map<Position, bigint>();
+  readonly #verifiedRevisions = new Map<Position, bigint>();
   readonly #suspects = new Map<Position, KeyValue | null>();
   #running: Promise<void> | null = null;
   #closed = false;
@@ -43,26 +43,27 @@ export class TamperWatch {
 
   /** Records that the value at this revision matches the local event. */
   markVerified(position: Position, revision: bigint): void {
-    this.#known.delete(position);
-    this.#known.set(position, revision);
-    if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value!);
+    this.#verifiedRevisions.delete(position);
+    this.#verifiedRevisions.set(position, revision);
+    if (this.#verifiedRevisions.size > VERIFIED_MAX)
+      this.#verifiedRevisions.delete(this.#verifiedRevisions.keys().next().value!);
   }
 
   /** Flags a reported change to an event that is already stored locally. `value` is the reported value, or null to read it. */
   suspect(position: Position, value: KeyValue | null): void {
-    if (value && this.#known.get(position) === value.modRevision) return;
+    if (value && this.#verifiedRevisions.get(position) === value.modRevision) return;
     if (this.#suspects.size < SUSPECTS_MAX) this.#suspects.set(position, value);
     void this.check();
   }
 
   /** Looks for events missing between the floor and the local head. */
   sweep(): void {
-    void this.#guarded(() => this.#findMissing());
+    void this.#ignoringQuorumErrors(() => this.#findMissing());
   }
 
   /** Checks all flagged positions. */
   check(): Promise<void> {
-    this.#running ??= this.#guarded(() => this.#checkAll()).finally(() => {
+    this.#running ??= this.#ignoringQuorumErrors(() => this.#checkAll()).finally(() => {
       this.#running = null;
     });
     return this.#running;
@@ -74,7 +75,7 @@ export class TamperWatch {
     await this.#running;
   }
 
-  async #guarded(run: () => Promise<void>): Promise<void> {
+  async #ignoringQuorumErrors(run: () => Promise<void>): Promise<void> {
     try {
       await run();
     } catch (error) {
@@ -113,9 +114,9 @@ export class TamperWatch {
     if (found.value.length === 0) return false;
     const record = recordOfValue(found.value, null) ?? (await this.#ports.events.recordOf(found));
     if (!record?.equals(recordOfEvent(local))) return false;
-    const known = this.#known.get(local.position);
+    const verifiedRevision = this.#verifiedRevisions.get(local.position);
     // A gateway rewrites an event only to restore it.
-    if (known !== undefined && known !== found.modRevision) {
+    if (verifiedRevision !== undefined && verifiedRevision !== found.modRevision) {
       this.#warn(local.position, 'deleted or altered', ', and another gateway has put it back');
     }
     this.markVerified(local.position, found.modRevision);
@@ -135,8 +136,8 @@ export class TamperWatch {
     await this.#restore(local, found?.modRevision ?? 0n);
   }
 
-  #warn(position: Position, what: string, since = ''): void {
-    this.#warning = `event ${position} was ${what} in the quorum by someone other than the gateways${since}`;
+  #warn(position: Position, what: string, suffix = ''): void {
+    this.#warning = `event ${position} was ${what} in the quorum by someone other than the gateways${suffix}`;
   }
 
   async #restore(local: StoredEvent, revision: bigint): Promise<void> {

@@ -14,7 +14,7 @@ import {
   prefixEnd,
 } from '../key-value-quorum.ts';
 import type { KeyRing } from '../signing.ts';
-import { blobOf, hashOfValue, pieceKey } from './event-value.ts';
+import { blobChunkKey, blobOf, hashOfValue } from './event-value.ts';
 import {
   ACKS,
   BLOBS,
@@ -32,7 +32,7 @@ import {
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
 const RETAINED_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
-const SILENT_MS = 7 * 86_400_000; // A gateway that is silent for longer must catch up from a peer.
+const UNRESPONSIVE_MS = 7 * 86_400_000; // A gateway that is silent for longer must catch up from a peer.
 const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
 /** The inputs that determine how much of the log the quorum retains. */
@@ -74,7 +74,7 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
   if (!plan) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
   const { floor, next, heldBy } = plan;
   const rises = next.position > floor.position;
-  if (rises && !(await raise(plan.floorValue, next, options))) {
+  if (rises && !(await raiseFloor(plan.floorValue, next, options))) {
     return { floor: floor.position, removed: 0, heldBy: 'another gateway is trimming' };
   }
   const { position: lowest } = rises ? next : floor;
@@ -113,20 +113,20 @@ async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
   if (!head || !floorValue || !floor) return null;
   const limit = limitOf(head, acks ?? [], rules);
   const next = await newFloor(limit.position, floor.position, rules);
-  const waits = limit.position > floor.position && next.position < limit.position;
+  const waitsForCheckpoint = limit.position > floor.position && next.position < limit.position;
   return {
     head,
     floor,
     floorValue,
     next,
-    heldBy: waits ? 'the newest checkpoint of a majority' : limit.heldBy,
+    heldBy: waitsForCheckpoint ? 'the newest checkpoint of a majority' : limit.heldBy,
   };
 }
 
 function limitOf(
   head: Head,
   acks: readonly KeyValue[],
-  { gateways, nowMs, keptEvents = RETAINED_EVENTS, silentMs = SILENT_MS }: TrimRules,
+  { gateways, nowMs, keptEvents = RETAINED_EVENTS, silentMs = UNRESPONSIVE_MS }: TrimRules,
 ): { position: Position; heldBy: string } {
   let limit = { position: head.position - keptEvents, heldBy: '' };
   for (const { key, value } of acks) {
@@ -166,8 +166,8 @@ async function matchesQuorum({ position, hash }: Head, { quorum, timeoutMs }: Tr
   return found !== undefined && found !== null && Buffer.compare(found, hash) === 0;
 }
 
-async function raise(floor: KeyValue, next: Head, options: TrimOptions): Promise<boolean> {
-  const { succeeded } = await guarded(
+async function raiseFloor(floor: KeyValue, next: Head, options: TrimOptions): Promise<boolean> {
+  const { succeeded } = await fencedTxn(
     options,
     [{ key: FLOOR, modRevision: floor.modRevision }],
     [{ type: 'put', key: FLOOR, value: encodeHead(next) }],
@@ -189,7 +189,7 @@ async function removeUpTo(floor: Position, options: TrimOptions): Promise<number
       return { type: 'delete', key: prefix, end: prefixEnd(prefix) };
     });
     const events: Operation = { type: 'delete', key: EVENTS, end: `${last.key}\0` };
-    const { succeeded } = await guarded(options, [], [events, ...deletes]);
+    const { succeeded } = await fencedTxn(options, [], [events, ...deletes]);
     if (!succeeded) return removed;
     removed += values.length;
   }
@@ -201,7 +201,7 @@ async function removeOldCheckpoints(floor: Position, options: TrimOptions): Prom
   const { values } = await options.quorum.range(range, options);
   const newest = values.at(-1);
   if (values.length < 2 || !newest) return;
-  await guarded(options, [], [{ type: 'delete', key: CHECKPOINTS, end: newest.key }]);
+  await fencedTxn(options, [], [{ type: 'delete', key: CHECKPOINTS, end: newest.key }]);
 }
 
 /** Deletes blobs whose event was never written: older than the first retained event and not referenced by any. */
@@ -217,7 +217,11 @@ async function removeOrphans(floor: Position, options: TrimOptions): Promise<voi
   for (const { key, modRevision } of old) {
     if (referenced.has(key)) continue;
     const prefix = key.slice(0, -1);
-    await guarded(options, [{ key, modRevision }], [{ type: 'delete', key: prefix, end: prefixEnd(prefix) }]);
+    await fencedTxn(
+      options,
+      [{ key, modRevision }],
+      [{ type: 'delete', key: prefix, end: prefixEnd(prefix) }],
+    );
   }
 }
 
@@ -228,7 +232,7 @@ async function referencedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptio
     const page = await quorum.range({ key, end: prefixEnd(EVENTS), limit: PAGE_EVENTS }, { timeoutMs });
     for (const { value } of page.values) {
       const blob = blobOf(value);
-      if (blob) referenced.add(pieceKey(blob, 0));
+      if (blob) referenced.add(blobChunkKey(blob, 0));
     }
     more = page.more;
     key = `${page.values.at(-1)?.key ?? key}\0`;
@@ -241,7 +245,7 @@ async function compactAll({ quorum, timeoutMs }: TrimOptions): Promise<void> {
   await quorum.compact(revision);
 }
 
-function guarded(
+function fencedTxn(
   { quorum, fence, timeoutMs }: TrimOptions,
   compare: readonly Compare[],
   success: readonly Operation[],

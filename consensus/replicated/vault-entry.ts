@@ -8,14 +8,14 @@
  * `<check>` is the entry's checksum in LevelDB (side-entry.ts), which reveals neither name nor value.
  */
 import { vaultKey } from '../level-keys.ts';
-import { sideEntry, storedCheck } from '../side-entry.ts';
+import { sideEntry, storedChecksum } from '../side-entry.ts';
 import { type KeyRing, type Signer, verifyMessageSignature } from '../signing.ts';
 
 export const VAULT = 'vault/';
 const ENTRY = `${VAULT}v/`;
 const ERASURE = `${VAULT}x/`;
 /** Prefix of erasures in the local vault. Ordinary names may not start with it. */
-export const ERASED = '\0x/';
+export const LOCAL_ERASURE_PREFIX = '\0x/';
 const FORMAT = 1;
 const SIGNATURE_BYTES = 64;
 
@@ -36,16 +36,18 @@ export function erasureKey(check: string): string {
 /** Maps a quorum key to its name in the local vault. Returns null for other keys. */
 export function localName(key: string): string | null {
   if (key.startsWith(ENTRY)) return key.slice(ENTRY.length);
-  return key.startsWith(ERASURE) ? ERASED + key.slice(ERASURE.length) : null;
+  return key.startsWith(ERASURE) ? LOCAL_ERASURE_PREFIX + key.slice(ERASURE.length) : null;
 }
 
 /** Maps a name in the local vault to its quorum key. */
 export function quorumKey(name: string): string {
-  return name.startsWith(ERASED) ? erasureKey(name.slice(ERASED.length)) : entryKey(name);
+  return name.startsWith(LOCAL_ERASURE_PREFIX)
+    ? erasureKey(name.slice(LOCAL_ERASURE_PREFIX.length))
+    : entryKey(name);
 }
 
-export function checkOfEntry(name: string, value: Uint8Array): string {
-  return storedCheck(sideEntry(vaultKey(name), value)).toString('hex');
+export function entryChecksum(name: string, value: Uint8Array): string {
+  return storedChecksum(sideEntry(vaultKey(name), value)).toString('hex');
 }
 
 export function signedEntry(key: string, value: Uint8Array, { clusterId, signer }: VaultContext): Uint8Array {

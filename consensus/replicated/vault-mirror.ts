@@ -10,12 +10,12 @@ import { LogError } from '../event-log.ts';
 import { type KeyValue, prefixEnd, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import { sideRange } from '../level-keys.ts';
 import type { LevelStore } from '../level-store.ts';
-import { storedCheck } from '../side-entry.ts';
+import { storedChecksum } from '../side-entry.ts';
 import type { VaultPorts } from './replicated-vault.ts';
 import {
-  checkOfEntry,
-  ERASED,
+  entryChecksum,
   erasureKey,
+  LOCAL_ERASURE_PREFIX,
   localName,
   quorumKey,
   signedEntry,
@@ -39,7 +39,7 @@ export class VaultMirror {
   #queue: Promise<unknown> = Promise.resolve();
   #cancel: (() => void) | null = null;
   #closed = false;
-  #refused = '';
+  #tamperWarning = '';
   /** Checksums from newly received erasures whose entries have not been searched for yet. */
   readonly #erased = new Set<string>();
 
@@ -49,7 +49,7 @@ export class VaultMirror {
 
   /** Describes tampering with the vault in the quorum; empty if none was seen. */
   get refused(): string {
-    return this.#refused;
+    return this.#tamperWarning;
   }
 
   /** Runs a full comparison, then follows changes until `close`. Resolves after the first comparison, even if it failed. */
@@ -102,7 +102,7 @@ export class VaultMirror {
     try {
       // Apply erasures first, because they determine how the other changes are handled.
       const isErasure = ({ value }: WatchChange): boolean =>
-        localName(value.key)?.startsWith(ERASED) ?? false;
+        localName(value.key)?.startsWith(LOCAL_ERASURE_PREFIX) ?? false;
       for (const { type, value } of changes.filter(isErasure))
         if (type === 'put') await this.#applyEntry(value);
       for (const { value } of changes.filter((change) => !isErasure(change))) await this.#syncKey(value.key);
@@ -148,18 +148,19 @@ export class VaultMirror {
     if (name === null) return;
     const value = valueOfEntry(found.key, found.value, this.#ports);
     if (!value) {
-      this.#refused = `an entry of the vault in the quorum is not signed by a gateway of this cluster`;
+      this.#tamperWarning = `an entry of the vault in the quorum is not signed by a gateway of this cluster`;
       return;
     }
-    const known = await local.get(name);
-    if (name.startsWith(ERASED)) {
-      if (known) return;
+    const localValue = await local.get(name);
+    if (name.startsWith(LOCAL_ERASURE_PREFIX)) {
+      if (localValue) return;
       await local.put(name, found.value);
-      this.#erased.add(name.slice(ERASED.length));
-    } else if (await local.get(ERASED + checkOfEntry(name, value))) await this.#removeErased(found, name);
-    else if (!known || Buffer.compare(known, value) !== 0) {
+      this.#erased.add(name.slice(LOCAL_ERASURE_PREFIX.length));
+    } else if (await local.get(LOCAL_ERASURE_PREFIX + entryChecksum(name, value)))
+      await this.#removeErased(found, name);
+    else if (!localValue || Buffer.compare(localValue, value) !== 0) {
       await local.put(name, value);
-      if (known) this.#erased.delete(checkOfEntry(name, known));
+      if (localValue) this.#erased.delete(entryChecksum(name, localValue));
     }
   }
 
@@ -167,8 +168,9 @@ export class VaultMirror {
   async #removeErased({ key, modRevision }: KeyValue, name: string): Promise<void> {
     const { local, quorum } = this.#ports;
     await quorum.txn({ compare: [{ key, modRevision }], success: [{ type: 'delete', key }] }, this.#ports);
-    const known = await local.get(name);
-    if (known && (await local.get(ERASED + checkOfEntry(name, known)))) await local.delete(name);
+    const localValue = await local.get(name);
+    if (localValue && (await local.get(LOCAL_ERASURE_PREFIX + entryChecksum(name, localValue))))
+      await local.delete(name);
   }
 
   /** Erases local entries that a new erasure names but no change touched. They were restored before the erasure arrived here. */
@@ -179,19 +181,19 @@ export class VaultMirror {
     for (const name of await this.#localNames((_, check) => erased.has(check))) {
       const { values } = await quorum.range({ key: quorumKey(name) }, this.#ports);
       if (values[0]) await this.#applyEntry(values[0]);
-      const known = await local.get(name);
-      if (known && erased.has(checkOfEntry(name, known))) await local.delete(name);
+      const localValue = await local.get(name);
+      if (localValue && erased.has(entryChecksum(name, localValue))) await local.delete(name);
     }
     for (const check of erased) this.#erased.delete(check);
   }
 
   /** Collects the names first, because values deleted under an open iterator stay in LevelDB's files. */
-  async #localNames(isWanted: (name: string, check: string) => boolean): Promise<string[]> {
+  async #localNames(matches: (name: string, check: string) => boolean): Promise<string[]> {
     const names: string[] = [];
     for await (const chunk of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
       for (const [key, stored] of chunk) {
         const name = key.toString('utf8', 1);
-        if (isWanted(name, storedCheck(stored).toString('hex'))) names.push(name);
+        if (matches(name, storedChecksum(stored).toString('hex'))) names.push(name);
       }
     }
     return names;
@@ -201,16 +203,16 @@ export class VaultMirror {
   async #onMissing(key: string): Promise<void> {
     const { local, quorum } = this.#ports;
     const name = localName(key);
-    const known = name === null ? null : await local.get(name);
-    if (name === null || !known) return;
-    const isErasure = name.startsWith(ERASED);
-    const erasure = erasureKey(checkOfEntry(name, known));
+    const localValue = name === null ? null : await local.get(name);
+    if (name === null || !localValue) return;
+    const isErasure = name.startsWith(LOCAL_ERASURE_PREFIX);
+    const erasure = erasureKey(entryChecksum(name, localValue));
     if (!isErasure && (await this.#isErased(erasure))) {
       await local.delete(name);
-      this.#erased.delete(checkOfEntry(name, known));
+      this.#erased.delete(entryChecksum(name, localValue));
       return;
     }
-    const value = isErasure ? known : signedEntry(key, known, this.#ports);
+    const value = isErasure ? localValue : signedEntry(key, localValue, this.#ports);
     const compare = [key, erasure].map((absent) => ({ key: absent, createRevision: 0n }));
     await quorum.txn({ compare, success: [{ type: 'put', key, value }] }, this.#ports);
   }

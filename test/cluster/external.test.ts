@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { authorityFile } from '#node/cluster/membership/authorities/node-certificates.ts';
-import { examineForInit, examineForJoin } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkBeforeInit, checkBeforeJoin } from '#node/cluster/membership/etcd/external-etcd.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
@@ -77,10 +77,10 @@ describe('an external etcd', () => {
   });
 
   it('is rejected for a user without permissions, with an error that names the required ones', async () => {
-    await assert.rejects(examineForInit(nobody, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
+    await assert.rejects(checkBeforeInit(nobody, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
     const elsewhere = { ...external, endpoints: ['localhost:1'] };
-    await assert.rejects(examineForInit(elsewhere, CLUSTER_ID), /cannot be used/);
-    await assert.rejects(examineForJoin(external), /no cluster data found/);
+    await assert.rejects(checkBeforeInit(elsewhere, CLUSTER_ID), /cannot be used/);
+    await assert.rejects(checkBeforeJoin(external), /no cluster data found/);
   });
 
   it('is the database of a cluster without voters', async () => {
@@ -91,7 +91,7 @@ describe('an external etcd', () => {
       [['gateway', null]],
     );
     assert.match(where, /^external etcd localhost:\d+, prefix \/tenants\/sealgate\/$/);
-    await assert.rejects(examineForInit(external, CLUSTER_ID), /the log of another cluster/);
+    await assert.rejects(checkBeforeInit(external, CLUSTER_ID), /the log of another cluster/);
     await cluster.join();
     for (const gateway of cluster.gateways) await cluster.whole(gateway);
     assert.ok(cluster.gateways.every(({ layout }) => !existsSync(layout.etcd)));

@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import { isMapping, type Mapping } from './diff.ts';
 import { domainsSection, organisationsSection } from './domain-sections.ts';
 import { currentRoles, operatorsSection, rolesSection } from './operator-sections.ts';
@@ -53,7 +53,7 @@ export interface Plan {
 
 export async function planFile(api: Api, file: string, prune: boolean): Promise<Plan> {
   const refused = (...problems: string[]): Plan => ({ problems, warnings: [], steps: [] });
-  const { text, lossIn } = readWrittenText(file);
+  const { text, lossIn } = readConfigText(file);
   const yaml = readYaml(text);
   if ('problems' in yaml)
     return refused(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));

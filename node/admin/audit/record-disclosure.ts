@@ -18,8 +18,8 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   appendWithRetry,
   type CommandMeta,
-  draftOf,
   isLogUnavailable,
+  toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -38,7 +38,7 @@ interface PendingDisclosure {
 
 /** Idempotent per request. A draft is an event that has no position in the log yet. */
 function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclosure): Promise<void> {
-  const draft = draftOf(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
+  const draft = toNewEvent(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
   return appendWithRetry(ledger, [draft], 'any');
 }
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { type Stats, statSync } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
-import type { LogPiece } from '#consensus/log-copy.ts';
+import type { LogChunk } from '#consensus/log-copy.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
 import { paddingOf, TAR_END, tarHeader } from '#node/admin/backup/format/tar.ts';
@@ -136,7 +136,7 @@ async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
   let chunks = 0;
   let position = 0n;
   try {
-    await ledger.stream<LogPiece>('copy', null, (chunk) => {
+    await ledger.stream<LogChunk>('copy', null, (chunk) => {
       position = chunk.position;
       return add(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
     }).done;

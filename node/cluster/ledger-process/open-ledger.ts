@@ -18,7 +18,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { gatedAppend, readsFormat, refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
+import { gatedAppend, maxReadableFormat, refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 
@@ -31,12 +31,12 @@ export async function openLedger(
   reopen: () => void,
 ): Promise<OpenedLedger> {
   const file = readClusterFile(context.layout);
-  if (!file) return openSingle(context, identity, reopen);
+  if (!file) return openStandalone(context, identity, reopen);
   const { openMember } = await import('#node/cluster/membership/member/open-member.ts'); // Loaded lazily, so that a standalone gateway spends no memory on the etcd client.
   return openMember(context, identity, file, reopen);
 }
 
-async function openSingle(
+async function openStandalone(
   { settings, layout }: ProcessContext,
   identity: LedgerIdentity,
   reopen: () => void,
@@ -53,14 +53,14 @@ async function openSingle(
     throw error;
   });
   const keys = keysClient(layout);
-  const cluster = singleCluster(settings, identity);
+  const cluster = standaloneCluster(settings, identity);
   const append = gatedAppend(log, () => cluster.view());
   const ports = { settings, layout, identity, ledger: logAsLedger(log, append), keys };
   return {
     log,
     append,
     cluster,
-    administration: singleAdministration(ports, reopen),
+    administration: standaloneAdministration(ports, reopen),
     signers: () => ({}),
     async close() {
       keys.close();
@@ -70,7 +70,7 @@ async function openSingle(
 }
 
 /** ClusterPort of a standalone gateway. Nothing can be taken over, and it leads every background job. */
-function singleCluster(settings: Settings, { clusterId, node }: LedgerIdentity): ClusterPort {
+function standaloneCluster(settings: Settings, { clusterId, node }: LedgerIdentity): ClusterPort {
   const { address, port, advertise } = settings.cluster.peer;
   const view: ClusterView = {
     mode: 'single',
@@ -92,7 +92,7 @@ function singleCluster(settings: Settings, { clusterId, node }: LedgerIdentity):
         ackedPosition: null,
         twinHosts: [],
         version: VERSION,
-        reads: readsFormat(),
+        reads: maxReadableFormat(),
       },
     ],
     former: [],
@@ -113,7 +113,7 @@ function singleCluster(settings: Settings, { clusterId, node }: LedgerIdentity):
 }
 
 /** ClusterAdministration of a standalone gateway, which can only form a cluster. */
-function singleAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
+function standaloneAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
   const notMember = async (): Promise<never> => {
     throw new ClusterError(
       'not-member',

@@ -13,19 +13,19 @@ import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import {
+  CHUNK_BYTES,
+  CHUNK_EVENTS,
   type LedgerCalls,
   type LedgerStreams,
-  PIECE_BYTES,
-  PIECE_EVENTS,
-  type SentEvents,
-  type SentPiece,
+  type WireChunk,
+  type WireEvents,
 } from '#node/storage/ledger/wire.ts';
 
-const LARGE_BYTES = 8 * 1024 * 1024; // Sending a snapshot leaves two copies in memory, so a larger one triggers garbage collection.
-const SENT_MS = 1000;
+const LARGE_SNAPSHOT_BYTES = 8 * 1024 * 1024; // Sending a snapshot leaves two copies in memory, so a larger one triggers garbage collection.
+const GC_DELAY_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Per response, at about 300 bytes each.
 
-type Push = (chunk: SentPiece) => Promise<void>;
+type Push = (chunk: WireChunk) => Promise<void>;
 
 /**
  * Runs one call at a time, because outsiders can trigger it. Callers that arrive meanwhile share the next call, so no
@@ -66,7 +66,8 @@ export function ledgerService(
       saveSnapshot: ({ name, at, data }: LedgerCalls['saveSnapshot']) => log.snapshots.save(name, at, data),
       loadSnapshot: async ({ name }: LedgerCalls['loadSnapshot']) => {
         const snapshot = await log.snapshots.load(name);
-        if (snapshot && snapshot.data.length > LARGE_BYTES) setTimeout(collectGarbage, SENT_MS).unref();
+        if (snapshot && snapshot.data.length > LARGE_SNAPSHOT_BYTES)
+          setTimeout(collectGarbage, GC_DELAY_MS).unref();
         return snapshot;
       },
       vaultGet: ({ name }: LedgerCalls['vaultGet']) => log.vault.get(name),
@@ -104,10 +105,10 @@ class EventChunk {
   add(event: StoredEvent): boolean {
     this.events.push(event);
     this.#bytes += event.payload.length;
-    return this.events.length >= PIECE_EVENTS || this.#bytes >= PIECE_BYTES;
+    return this.events.length >= CHUNK_EVENTS || this.#bytes >= CHUNK_BYTES;
   }
 
-  take(): SentEvents {
+  take(): WireEvents {
     const sent = this.#asRecords ? encodeRecordList(this.events) : this.events;
     this.events = [];
     this.#bytes = 0;
@@ -119,7 +120,7 @@ class EventChunk {
 async function readChunk(
   log: LocalLog,
   { from, limit, asRecords }: LedgerCalls['read'],
-): Promise<SentEvents> {
+): Promise<WireEvents> {
   const chunk = new EventChunk(asRecords);
   if (limit <= 0) return chunk.take();
   for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (chunk.add(event)) break;

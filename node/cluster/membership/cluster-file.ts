@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
@@ -90,7 +90,11 @@ export function readClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>): C
 }
 
 export function writeClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>, content: ClusterFile): void {
-  writeDurable(clusterFile, `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`, SHOWN_MODE);
+  writeDurable(
+    clusterFile,
+    `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`,
+    WORLD_READABLE_MODE,
+  );
 }
 
 /** A witness's data directory must never be used for a gateway. */

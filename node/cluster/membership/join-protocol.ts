@@ -98,13 +98,13 @@ export type JoinRefusal = (typeof JOIN_REFUSALS)[number];
 
 export const joinRefusalSchema = z.object({ refusal: z.enum(JOIN_REFUSALS), detail: z.string() });
 
-export function toText(parts: ByCertificate): z.infer<typeof byCertificate> {
+export function encodeCertificates(parts: ByCertificate): z.infer<typeof byCertificate> {
   return Object.fromEntries(
     Object.entries(parts).map(([part, der]) => [part, Buffer.from(der).toString('base64url')]),
   );
 }
 
-export function fromText(parts: z.infer<typeof byCertificate>): ByCertificate {
+export function decodeCertificates(parts: z.infer<typeof byCertificate>): ByCertificate {
   return Object.fromEntries(
     Object.entries(parts).map(([part, text]) => [part, Buffer.from(text ?? '', 'base64url')]),
   );

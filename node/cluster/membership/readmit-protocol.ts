@@ -2,12 +2,12 @@
 import { z } from 'zod';
 import type { Admission } from './join-protocol.ts';
 
-export const READMITTED = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
+export const READMISSION_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
 export const readmitRequestSchema = z.strictObject({
   v: z.literal(1),
   /** SubjectPublicKeyInfo, DER, base64url. */
-  publicKeys: z.record(z.enum(READMITTED), z.string()),
+  publicKeys: z.record(z.enum(READMISSION_CERTIFICATES), z.string()),
   head: z.strictObject({
     position: z.string().regex(/^\d{1,20}$/),
     hash: z.string().regex(/^[0-9a-f]{64}$/),

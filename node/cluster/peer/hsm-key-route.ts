@@ -71,7 +71,7 @@ export async function requestHsmOperation(
   const candidates = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
-  let lacking = 0; // HSMs that cannot do this with the key. Another one might.
+  let unsupportedCount = 0; // HSMs that cannot do this with the key. Another one might.
   for (const [index, node] of candidates.entries()) {
     // Split the remaining time, so that one that hangs leaves some for the others.
     const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (candidates.length - index)));
@@ -79,8 +79,8 @@ export async function requestHsmOperation(
       const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
       if (response.status === 200) return (decodeFrame(response.body) as { answer: HsmResult }).answer;
       const { code, message } = response.status === 409 ? JSON.parse(response.body.toString('utf8')) : {};
-      if (code === 'wrong-key-type') lacking += 1;
-      if (code === 'malformed' || lacking === candidates.length) throw new KeysError(code, message);
+      if (code === 'wrong-key-type') unsupportedCount += 1;
+      if (code === 'malformed' || unsupportedCount === candidates.length) throw new KeysError(code, message);
       reasons.push(`${node}: ${message ?? `status ${response.status}`}`); // An older version responds with 404.
     } catch (error) {
       if (error instanceof KeysError) throw error;

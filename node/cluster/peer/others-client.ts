@@ -38,10 +38,10 @@ export function othersClient(layout: Layout): OthersClient {
 }
 
 async function withTimeout<T>(request: Promise<T | null>, limitMs: number): Promise<T | null> {
-  const late = Promise.withResolvers<null>();
-  const timer = setTimeout(late.resolve, limitMs + MARGIN_MS, null);
+  const timeout = Promise.withResolvers<null>();
+  const timer = setTimeout(timeout.resolve, limitMs + MARGIN_MS, null);
   try {
-    return await Promise.race([request.catch(() => null), late.promise]);
+    return await Promise.race([request.catch(() => null), timeout.promise]);
   } finally {
     clearTimeout(timer);
   }

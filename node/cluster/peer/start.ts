@@ -38,8 +38,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
   const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
   let view: ClusterView | null = null;
-  const following = cluster.follow((now) => {
-    view = now;
+  const subscription = cluster.follow((latest) => {
+    view = latest;
   });
   const current = (): ClusterView | null => view;
   const client = shutdown.add(
@@ -85,16 +85,16 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log,
   });
   log.info({ address, port: server.port }, 'listening for other gateways');
-  let used = gatewayTls(layout);
+  let currentTls = gatewayTls(layout);
   function reloadCertificates(): void {
     const tls = gatewayTls(layout);
-    if (tls.cert === used.cert && tls.ca === used.ca) return;
-    used = tls;
+    if (tls.cert === currentTls.cert && tls.ca === currentTls.ca) return;
+    currentTls = tls;
     client.redial();
     server.endDistrusted();
   }
   // Callers stop first, then the listener that other gateways use.
-  for (const resource of [server, pushing, others, following]) shutdown.add(resource);
+  for (const resource of [server, pushing, others, subscription]) shutdown.add(resource);
   shutdown.add(
     startJobs(log, [{ name: 'reload certificates', intervalMs: RENEWED_POLL_MS, run: reloadCertificates }]),
   );

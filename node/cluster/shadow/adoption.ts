@@ -16,7 +16,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { spooledFileOf } from '#node/storage/spool/spool-id.ts';
 import type { CopyStore } from './copy-store.ts';
-import { writeDone } from './done-recipients.ts';
+import { writePriorProgress } from './done-recipients.ts';
 import type { Admission } from './leftovers.ts';
 import type { OperatorActions } from './operator-actions.ts';
 import type { OwnerNotes } from './owner-notes.ts';
@@ -77,7 +77,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
     return result;
   }
 
-  const heldOf = (owner: string, epoch: number): ReadonlySet<string> =>
+  const copyIdsOf = (owner: string, epoch: number): ReadonlySet<string> =>
     store.epochsOf(owner).find((one) => one.epoch === epoch)?.ids ?? new Set();
 
   /** Returns the number moved. The others remain copies. */
@@ -88,7 +88,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
     claim: number,
   ): Promise<number> {
     const admission = await ports.admit(ids);
-    const held = heldOf(owner, epoch);
+    const held = copyIdsOf(owner, epoch);
     const owned = admission.owned.filter((id) => held.has(id));
     await notesOf(owner).noteAdopted(owned, claim, ports.self());
     await store.discard(owner, owned);
@@ -118,7 +118,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       for (const [n, message] of messages.entries()) {
         const { bounced } = actions[n]!;
         if (message.recipients.length + message.left.length + bounced.length > 0)
-          writeDone(layout, message, bounced);
+          writePriorProgress(layout, message, bounced);
         store.moveOut(owner, epoch, message.spoolId, spooledFileOf(layout, message.spoolId));
       }
       await (await ready).sync();
@@ -129,7 +129,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
 
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
   async function adoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
-    const held = [...heldOf(owner, epoch)];
+    const held = [...copyIdsOf(owner, epoch)];
     const notes = notesOf(owner);
     const own = held.filter((id) => notes.adopterOf(id) === ports.self());
     const undecided = held.filter((id) => notes.adopterOf(id) === null);

@@ -20,14 +20,14 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
-const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. SPARES_MAX of them take at most 128 MB, typically about 16 MB.
-const SPARES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
-const SPARE_TTL_MS = 60_000;
+const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. SPARES_MAX of them take at most 128 MB, typically about 16 MB.
+const RECYCLED_FILES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
+const RECYCLED_TTL_MS = 60_000;
 const WRITE_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
 
 const writeAt = promisify(write);
 
-interface Spare {
+interface RecycledFile {
   readonly path: string;
   readonly sizeBytes: number;
   readonly sinceMs: number;
@@ -40,11 +40,11 @@ export class CopyFolder {
   /** Sizes of the copies that may become spares. */
   readonly #sizes = new Map<string, number>();
   /** Oldest first. */
-  #spares: Spare[] = [];
+  #recycled: RecycledFile[] = [];
   #serial = 0;
   readonly #timer = setInterval(
-    () => void this.#removeSpares(performance.now() - SPARE_TTL_MS),
-    SPARE_TTL_MS,
+    () => void this.#removeRecycled(performance.now() - RECYCLED_TTL_MS),
+    RECYCLED_TTL_MS,
   ).unref();
 
   /** The directory must exist and contain no drafts. */
@@ -55,17 +55,17 @@ export class CopyFolder {
   /** Writes the bytes durably to a draft and returns its path. */
   async draftOf(bytes: Buffer): Promise<string> {
     // Sealed messages come in size steps. Overwriting a file of the same size syncs only data, no metadata.
-    const at = this.#spares.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
-    const [spare] = at === -1 ? [] : this.#spares.splice(at, 1);
-    if (spare && (await overwriteSpare(spare.path, bytes))) return spare.path;
-    const path = this.#newDraft();
+    const at = this.#recycled.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
+    const [recycled] = at === -1 ? [] : this.#recycled.splice(at, 1);
+    if (recycled && (await overwriteRecycled(recycled.path, bytes))) return recycled.path;
+    const path = this.#newTempPath();
     await writeSynced(path, bytes);
     return path;
   }
 
   /** Like `draftOf`, for data too large to hold in memory. */
   async streamedDraftOf(chunks: AsyncIterable<Buffer>): Promise<string> {
-    const path = this.#newDraft();
+    const path = this.#newTempPath();
     try {
       await writeStreamed(path, chunks);
     } catch (error) {
@@ -76,17 +76,17 @@ export class CopyFolder {
   }
 
   /** Renames the draft to the copy's name. This is durable after the next `sync`. */
-  name(draft: string, id: string, sizeBytes: number): void {
-    renameSync(draft, this.#pathOf(id));
-    if (sizeBytes <= SPARE_BYTES_MAX) this.#sizes.set(id, sizeBytes);
+  name(tempPath: string, id: string, sizeBytes: number): void {
+    renameSync(tempPath, this.#pathOf(id));
+    if (sizeBytes <= RECYCLED_BYTES_MAX) this.#sizes.set(id, sizeBytes);
   }
 
   /** Resolves when all earlier renames are durable. */
   async sync(): Promise<void> {
-    const renamed = this.#spares.slice(this.#spares.findLastIndex(({ isUsable }) => isUsable) + 1);
+    const renamed = this.#recycled.slice(this.#recycled.findLastIndex(({ isUsable }) => isUsable) + 1);
     this.#sync ??= FolderSync.open(this.#path);
     await (await this.#sync).sync();
-    for (const spare of renamed) spare.isUsable = true;
+    for (const recycled of renamed) recycled.isUsable = true;
   }
 
   /** Does not sync. */
@@ -94,10 +94,11 @@ export class CopyFolder {
     const sizeBytes = this.#sizes.get(id);
     this.#sizes.delete(id);
     try {
-      if (sizeBytes === undefined || this.#spares.length >= SPARES_MAX) return await unlink(this.#pathOf(id));
-      const path = this.#newDraft();
+      if (sizeBytes === undefined || this.#recycled.length >= RECYCLED_FILES_MAX)
+        return await unlink(this.#pathOf(id));
+      const path = this.#newTempPath();
       renameSync(this.#pathOf(id), path);
-      this.#spares.push({ path, sizeBytes, sinceMs: performance.now(), isUsable: false });
+      this.#recycled.push({ path, sizeBytes, sinceMs: performance.now(), isUsable: false });
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
@@ -110,7 +111,7 @@ export class CopyFolder {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#removeSpares(Number.POSITIVE_INFINITY);
+    await this.#removeRecycled(Number.POSITIVE_INFINITY);
     await (await this.#sync)?.close();
   }
 
@@ -118,20 +119,20 @@ export class CopyFolder {
     return join(this.#path, `${id}${SPOOL_FILE_SUFFIX}`);
   }
 
-  #newDraft(): string {
+  #newTempPath(): string {
     this.#serial += 1;
     return join(this.#path, `${this.#serial}.tmp`);
   }
 
-  async #removeSpares(beforeMs: number): Promise<void> {
-    const old = this.#spares.filter(({ sinceMs }) => sinceMs < beforeMs);
-    this.#spares = this.#spares.slice(old.length);
+  async #removeRecycled(beforeMs: number): Promise<void> {
+    const old = this.#recycled.filter(({ sinceMs }) => sinceMs < beforeMs);
+    this.#recycled = this.#recycled.slice(old.length);
     for (const { path } of old) await unlink(path).catch(() => {}); // Leftovers are removed at the next start.
   }
 }
 
 /** Overwrites a spare. Deletes it and returns false if it is no longer a plain file of that size, or the write was short. */
-async function overwriteSpare(path: string, bytes: Buffer): Promise<boolean> {
+async function overwriteRecycled(path: string, bytes: Buffer): Promise<boolean> {
   let fd: number | null = null;
   let isWritten = false;
   try {

@@ -15,7 +15,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type CopyRequest, copyRequests } from './copy-requests.ts';
 import { holdersFor } from './holder-choice.ts';
 import { claimedResponseSchema, STILL_HERE } from './shadow-protocol.ts';
-import { BACKOFF_MS, COPY_BYTES_PER_MS, COPY_MS, HOLDER_MS, REJECTED_MS } from './timing.ts';
+import { BACKOFF_MS, COPY_BYTES_PER_MS, COPY_TIMEOUT_MS, HOLDER_TIMEOUT_MS, REJECTED_MS } from './timing.ts';
 
 const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
@@ -65,20 +65,22 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   const request = copyRequests(ports.client);
   const backoffUntil = new Map<string, bigint>();
   const rejectsUntil = new Map<string, bigint>();
-  const silentSince = new Map<string, bigint>();
+  const unresponsiveSince = new Map<string, bigint>();
   /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
   const postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
-  const after = (ms: number): bigint => nowNs() + BigInt(ms) * MS;
+  const deadlineIn = (ms: number): bigint => nowNs() + BigInt(ms) * MS;
   const isPostponed = (node: string, spoolId: string): boolean =>
     nowNs() < (postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
   const isBackingOff = (node: string): boolean => nowNs() < (backoffUntil.get(node) ?? 0n);
 
   function isWorthTrying(node: string, purpose: CopyPurpose): boolean {
-    if (!ports.hasPendingDiscards(node)) silentSince.delete(node);
+    if (!ports.hasPendingDiscards(node)) unresponsiveSince.delete(node);
     if (purpose === 'require') return true;
     if (nowNs() < (rejectsUntil.get(node) ?? 0n)) return false;
-    const sinceNs = silentSince.get(node);
-    return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(COPY_MS) * MS);
+    const sinceNs = unresponsiveSince.get(node);
+    return (
+      sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(COPY_TIMEOUT_MS) * MS)
+    );
   }
 
   function candidates(purpose: CopyPurpose): string[] {
@@ -113,14 +115,14 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   function postpone(key: string): void {
     if (postponed.size >= POSTPONED_MAX) postponed.clear();
     const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_MS / 2), BACKOFF_MS);
-    postponed.set(key, { untilNs: after(waitMs), waitMs });
+    postponed.set(key, { untilNs: deadlineIn(waitMs), waitMs });
   }
 
   return {
     canCopy: () => candidates('repair').length > 0,
     async copy(spoolId, sizeBytes, body, purpose) {
-      const forSizeMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
-      const endNs = after(COPY_MS + forSizeMs);
+      const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
+      const endNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
       const leftMs = (): number => Number((endNs - nowNs()) / MS);
       const tried = new Set<string>();
       while (leftMs() > 0) {
@@ -134,13 +136,13 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         }
         tried.add(node);
         const beganNs = nowNs();
-        const timeoutMs = Math.min(HOLDER_MS + forSizeMs, leftMs());
+        const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, leftMs());
         const outcome = await put(
           { node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' },
           body,
         );
         if (outcome === 'copied' && ports.mayHold(node)) {
-          for (const failures of [backoffUntil, rejectsUntil, silentSince]) failures.delete(node);
+          for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
           postponed.delete(`${node} ${spoolId}`);
           return { holder: node };
         }
@@ -150,9 +152,9 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
           continue;
         }
         if (outcome !== 'rejected') ports.discard(node, spoolId);
-        backoffUntil.set(node, after(BACKOFF_MS));
-        if (outcome !== 'silent') rejectsUntil.set(node, after(REJECTED_MS));
-        else if (!silentSince.has(node)) silentSince.set(node, beganNs);
+        backoffUntil.set(node, deadlineIn(BACKOFF_MS));
+        if (outcome !== 'silent') rejectsUntil.set(node, deadlineIn(REJECTED_MS));
+        else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, beganNs);
       }
       return { holder: null };
     },

@@ -11,18 +11,18 @@ import { holdersFor } from './holder-choice.ts';
 const PROBE_EVERY_MS = 2000;
 const PROBE_TIMEOUT_MS = 3000;
 
-export interface CopyReach {
+export interface HolderReachability {
   /** Cheap. Call it periodically. */
   poll(): void;
   readonly nobody: boolean;
 }
 
-export function copyReach(ports: {
+export function holderReachability(ports: {
   readonly view: () => ClusterView | null;
   readonly client: Pick<PeerClient, 'request'>;
   readonly nowNs: () => bigint;
-}): CopyReach {
-  let nobody = false;
+}): HolderReachability {
+  let noHolderReachable = false;
   let probedNs: bigint | null = null;
   let probing = false;
 
@@ -34,7 +34,7 @@ export function copyReach(ports: {
         () => false,
       ),
     );
-    nobody = !(await Promise.all(reachable)).includes(true);
+    noHolderReachable = !(await Promise.all(reachable)).includes(true);
   }
 
   return {
@@ -43,7 +43,7 @@ export function copyReach(ports: {
       if (view === null || probing) return;
       const nodes = holdersFor(view, () => false);
       if (view.quorum || nodes.length === 0) {
-        nobody = nodes.length === 0;
+        noHolderReachable = nodes.length === 0;
         return;
       }
       const nowNs = ports.nowNs();
@@ -55,7 +55,7 @@ export function copyReach(ports: {
       });
     },
     get nobody() {
-      return nobody;
+      return noHolderReachable;
     },
   };
 }

@@ -17,7 +17,7 @@ import {
   SIZE_HEADER,
   STATUSES_HEADER,
 } from './shadow-protocol.ts';
-import { COPY_BYTES_PER_MS, GATHER_MS, HOLDER_MS } from './timing.ts';
+import { BATCH_DELAY_MS, COPY_BYTES_PER_MS, HOLDER_TIMEOUT_MS } from './timing.ts';
 
 export interface CopyRequest {
   readonly node: string;
@@ -81,7 +81,7 @@ export function copyRequests(
       path: '/shadow/copies',
       headers: { [EPOCH_HEADER]: String(epoch), [COPIES_HEADER]: copies },
       body,
-      timeoutMs: HOLDER_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
+      timeoutMs: HOLDER_TIMEOUT_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
     });
     if (response.status === 404) {
       noBatchingUntilMs.set(node, performance.now() + NO_BATCHING_MS);
@@ -110,7 +110,7 @@ export function copyRequests(
 
   function schedule(key: string, queue: HolderQueue): void {
     if (queue.underWay > 0) {
-      const timer = setTimeout(send, GATHER_MS, key, queue);
+      const timer = setTimeout(send, BATCH_DELAY_MS, key, queue);
       queue.cancel = () => clearTimeout(timer);
     } else {
       const immediate = setImmediate(send, key, queue); // Also collects the copies added during this turn of the event loop.
@@ -123,7 +123,7 @@ export function copyRequests(
     const cannotBatch = performance.now() < (noBatchingUntilMs.get(node) ?? 0);
     const isSmall =
       bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
-    if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_MS) return sendSingle(copy);
+    if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_TIMEOUT_MS) return sendSingle(copy);
     const key = `${node} ${epoch}`;
     const queue = queues.get(key) ?? { waiting: [], waitingBytes: 0, underWay: 0, cancel: null };
     queues.set(key, queue);

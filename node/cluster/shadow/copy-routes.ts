@@ -18,7 +18,7 @@ import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Adoption } from './adoption.ts';
 import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
 import type { OwnerNotes } from './owner-notes.ts';
-import type { Promises } from './promises.ts';
+import type { TakeoverPromises } from './promises.ts';
 import {
   adoptedSchema,
   BODY_BYTES_MAX,
@@ -45,7 +45,7 @@ export interface CopyRoutesPorts {
   readonly store: CopyStore;
   readonly notesOf: (owner: string) => OwnerNotes;
   readonly takeover: Takeover;
-  readonly promises: Promises;
+  readonly promises: TakeoverPromises;
   readonly adoption: Pick<Adoption, 'take'>;
   /** The message is in the local spool, or may turn out to be. */
   readonly isHere: (id: string) => boolean;
@@ -73,7 +73,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const refused = refusal(request.from, epoch);
     if (refused !== null) return refused;
     if (request.headers[OWNED_HEADER] === '1' && !ports.isHere(id)) await notesOf(request.from).noteBack(id);
-    return { status: await hold(request.from, epoch, id, request.body, sizeBytes) };
+    return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
   }
 
   async function putAll(request: PeerRequest): Promise<PeerReply> {
@@ -84,15 +84,15 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     if (refused !== null) return refused;
     const totalBytes = copies.at(-1)!.end;
     const whole = wholeBody(request.body, totalBytes).catch(() => null);
-    const holding = copies.map(({ id, start, end }) => {
+    const storing = copies.map(({ id, start, end }) => {
       const bytes = whole.then((all) => (all?.length === totalBytes ? all.subarray(start, end) : null));
-      return hold(request.from, epoch, id, bytes, end - start);
+      return storeCopy(request.from, epoch, id, bytes, end - start);
     });
-    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(holding)).join(',') } };
+    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(storing)).join(',') } };
   }
 
   /** Stores one copy and returns its HTTP status. */
-  async function hold(
+  async function storeCopy(
     owner: string,
     epoch: number,
     id: string,
@@ -110,7 +110,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   }
 
   /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
-  const returnedUnder = new Map<string, number>();
+  const returnEpochs = new Map<string, number>();
 
   /**
    * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
@@ -121,11 +121,11 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     { since, epoch, ids }: z.infer<typeof adoptedSchema>,
   ): Promise<PeerReply> {
     const notes = notesOf(owner);
-    returnedUnder.set(owner, epoch);
+    returnEpochs.set(owner, epoch);
     const held = new Set<string>();
     for (const one of store.epochsOf(owner)) if (one.epoch < epoch) for (const id of one.ids) held.add(id);
-    const open = ids.filter((id) => held.has(id));
-    await notes.noteAdopted(open, epoch, ports.self());
+    const heldIds = ids.filter((id) => held.has(id));
+    await notes.noteAdopted(heldIds, epoch, ports.self());
     const adopted = notes.adoptedSince(since, ids);
     const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
     byNode.delete(ports.self());
@@ -141,7 +141,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   ): Promise<PeerReply> {
     const state = takeover.stateOf(of);
     const isMine = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isMine || (returnedUnder.get(of) ?? 0) > epoch) return { status: 503 };
+    if (!isMine || (returnEpochs.get(of) ?? 0) > epoch) return { status: 503 };
     const notes = notesOf(of);
     const held = new Set<string>();
     for (const one of store.epochsOf(of)) for (const id of one.ids) held.add(id);
@@ -166,7 +166,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    * Discards earlier copies once the owner has settled under this epoch. Any message not reported to it as adopted is
    * its own or done.
    */
-  async function dropVoid(owner: string, epoch: number): Promise<void> {
+  async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
     const notes = notesOf(owner);
     for (const one of store.epochsOf(owner)) {
       if (one.epoch >= epoch) continue;
@@ -212,7 +212,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
           ports.onRestored();
           return jsonReply({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
         }
-        await dropVoid(request.from, epoch);
+        await discardObsoleteCopies(request.from, epoch);
         const held = store.epochsOf(request.from).find((one) => one.epoch === epoch);
         return jsonReply({ ids: [...(held?.ids ?? [])] });
       }),

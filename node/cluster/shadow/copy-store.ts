@@ -104,17 +104,17 @@ export class CopyStore {
 
   /** `body` is a stream, or a promise of the complete data (null if it will never arrive). */
   async put(owner: string, epoch: number, id: string, body: CopyBody, sizeBytes: number): Promise<void> {
-    this.#checkRoom(sizeBytes);
+    this.#checkFreeSpace(sizeBytes);
     const folder = this.#folderFor(owner, epoch);
     const arrival = { owner, id, isVoid: false };
     this.#arriving.add(arrival);
-    let draft: string | null = null;
+    let tempPath: string | null = null;
     try {
-      draft = await draftIn(folder, body, sizeBytes);
+      tempPath = await writeTempFile(folder, body, sizeBytes);
       if (arrival.isVoid) throw new CopyError('cut-off', 'discarded while it was being written');
-      folder.name(draft, id, sizeBytes);
+      folder.name(tempPath, id, sizeBytes);
     } catch (error) {
-      if (draft !== null) rmSync(draft, { force: true });
+      if (tempPath !== null) rmSync(tempPath, { force: true });
       throw error;
     } finally {
       this.#arriving.delete(arrival);
@@ -123,7 +123,7 @@ export class CopyStore {
     await folder.sync();
   }
 
-  #checkRoom(sizeBytes: number): void {
+  #checkFreeSpace(sizeBytes: number): void {
     const nowMs = performance.now();
     if (nowMs - this.#freeCheckedMs >= FREE_CHECK_MS) {
       const { bavail, bsize } = statfsSync(this.#root);
@@ -138,7 +138,7 @@ export class CopyStore {
     if (known) return known;
     const path = join(this.folderOf(owner), String(epoch));
     mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
-    for (const above of [this.folderOf(owner), this.#root]) syncFolder(above);
+    for (const parent of [this.folderOf(owner), this.#root]) syncFolder(parent);
     const folder = new CopyFolder(path);
     this.#folders.set(`${owner}/${epoch}`, folder);
     return folder;
@@ -172,16 +172,17 @@ export class CopyStore {
   }
 }
 
-async function draftIn(folder: CopyFolder, body: CopyBody, sizeBytes: number): Promise<string> {
+async function writeTempFile(folder: CopyFolder, body: CopyBody, sizeBytes: number): Promise<string> {
   const isStream = body instanceof Readable;
-  if (isStream && sizeBytes > BUFFERED_BYTES_MAX) return folder.streamedDraftOf(exactly(body, sizeBytes));
+  if (isStream && sizeBytes > BUFFERED_BYTES_MAX)
+    return folder.streamedDraftOf(checkedLength(body, sizeBytes));
   const bytes = await (isStream ? wholeBody(body, sizeBytes) : body);
   if (bytes?.length !== sizeBytes)
     throw new CopyError('cut-off', `did not receive the declared ${sizeBytes} bytes`);
   return folder.draftOf(bytes);
 }
 
-async function* exactly(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
+async function* checkedLength(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.length;

@@ -53,12 +53,12 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
   let checkedMs = Number.NEGATIVE_INFINITY;
   let failing = false;
   const cachedVerdicts = new Map<string, { verdict: Verdict; atMs: number }>();
-  const wanted = new Set<string>();
+  const idsToQuery = new Set<string>();
   let querying = false;
   let closedMs = 0;
   let tickedMs = performance.now();
 
-  function isInTime(): boolean {
+  function isWithinDeadline(): boolean {
     if (fence === null || nowNs() < fence.openUntilNs) return true;
     return extension?.edition === fence.edition && nowNs() < extension.openUntilNs;
   }
@@ -71,7 +71,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
 
   function check(): void {
     const nowMs = performance.now();
-    if (nowMs - checkedMs < (isInTime() ? POLL_MS : CLOSED_POLL_MS)) return;
+    if (nowMs - checkedMs < (isWithinDeadline() ? POLL_MS : CLOSED_POLL_MS)) return;
     checkedMs = nowMs;
     try {
       fence = readFence(path, boot);
@@ -85,18 +85,18 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
   }
 
   function verdictFromPeer(spoolId: string): Verdict {
-    const known = cachedVerdicts.get(spoolId);
-    if (known?.verdict === 'drop') return 'drop';
-    const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
-    if (known?.verdict === 'go' && ageMs < GO_VALID_MS) return 'go';
-    if (ageMs >= REQUERY_MS) wanted.add(spoolId);
+    const cached = cachedVerdicts.get(spoolId);
+    if (cached?.verdict === 'drop') return 'drop';
+    const ageMs = performance.now() - (cached?.atMs ?? Number.NEGATIVE_INFINITY);
+    if (cached?.verdict === 'go' && ageMs < GO_VALID_MS) return 'go';
+    if (ageMs >= REQUERY_MS) idsToQuery.add(spoolId);
     return 'wait';
   }
 
   async function fetchVerdicts(): Promise<void> {
     querying = true;
-    const ids = [...wanted].slice(0, QUERY_IDS_MAX);
-    for (const id of ids) wanted.delete(id);
+    const ids = [...idsToQuery].slice(0, QUERY_IDS_MAX);
+    for (const id of ids) idsToQuery.delete(id);
     const verdicts = await progress.verdicts(ids);
     const atMs = performance.now();
     for (const [n, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
@@ -110,7 +110,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       if (failing) return 'wait';
       if (fence === null) return 'go';
       if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return verdictFromPeer(spoolId);
-      if (isInTime()) return 'go';
+      if (isWithinDeadline()) return 'go';
       const verdict = verdictFromPeer(spoolId);
       return verdict === 'wait' && closedMs >= fence.graceMs ? 'doubtful' : verdict;
     },
@@ -121,10 +121,10 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       const nowMs = performance.now();
       const stepMs = Math.min(nowMs - tickedMs, STEP_MS_MAX);
       tickedMs = nowMs;
-      const isOpen = !failing && isInTime();
+      const isOpen = !failing && isWithinDeadline();
       closedMs = isOpen ? 0 : closedMs + stepMs;
       if (isOpen && (fence === null || fence.askUnless === '')) cachedVerdicts.clear();
-      if (wanted.size > 0 && !querying) void fetchVerdicts();
+      if (idsToQuery.size > 0 && !querying) void fetchVerdicts();
       return isOpen || cachedVerdicts.size > 0;
     },
   };

@@ -19,7 +19,7 @@ const doneSchema = z.object({
   bounced: z.array(z.string()).default([]),
 });
 
-export interface Done {
+export interface PriorProgress {
   readonly recipients: ReadonlySet<string>;
   /** Queue ids. */
   readonly left: ReadonlySet<string>;
@@ -31,7 +31,7 @@ export interface Done {
 
 const pathOf = (layout: Layout, spoolId: string): string => join(layout.spoolDone, `${spoolId}.json`);
 
-export function writeDone(
+export function writePriorProgress(
   layout: Layout,
   { spoolId, recipients, left }: { spoolId: string; recipients: readonly string[]; left: readonly string[] },
   bounced: readonly string[] = [],
@@ -43,7 +43,7 @@ export function writeDone(
 }
 
 /** Returns null if nothing was done, as for nearly every message, or if the file is damaged. */
-export function readDone(layout: Layout, spoolId: string): Done | null {
+export function readPriorProgress(layout: Layout, spoolId: string): PriorProgress | null {
   const path = pathOf(layout, spoolId);
   if (!existsSync(path)) return null;
   try {
@@ -59,6 +59,6 @@ export function readDone(layout: Layout, spoolId: string): Done | null {
   }
 }
 
-export function forgetDone(layout: Layout, spoolId: string): void {
+export function removePriorProgress(layout: Layout, spoolId: string): void {
   rmSync(pathOf(layout, spoolId), { force: true });
 }

@@ -31,31 +31,31 @@ export class DrainHolds {
   }
 
   put(queueIds: readonly string[]): void {
-    const open = queueIds.filter((id) => !this.#requested.has(id));
-    if (open.length === 0) return;
-    for (const id of open) this.#queueIds.add(id);
+    const unrequested = queueIds.filter((id) => !this.#requested.has(id));
+    if (unrequested.length === 0) return;
+    for (const id of unrequested) this.#queueIds.add(id);
     this.#save();
-    for (const id of open) {
+    for (const id of unrequested) {
       this.#requested.add(id);
       this.#command('hold', id);
     }
   }
 
   /** Resumes delivery of these entries here. The command has no effect on one that has already left. */
-  release(isWanted: (queueId: string) => boolean): void {
-    const free = [...this.#queueIds].filter(isWanted);
-    for (const id of free) this.#command('release', id);
-    this.forget(isWanted);
+  release(matches: (queueId: string) => boolean): void {
+    const selected = [...this.#queueIds].filter(matches);
+    for (const id of selected) this.#command('release', id);
+    this.forget(matches);
   }
 
   /** Forgets entries that another gateway has taken. If they return, they are put on hold again. */
-  forget(isWanted: (queueId: string) => boolean): void {
-    const free = [...this.#queueIds].filter(isWanted);
-    for (const id of free) {
+  forget(matches: (queueId: string) => boolean): void {
+    const selected = [...this.#queueIds].filter(matches);
+    for (const id of selected) {
       this.#queueIds.delete(id);
       this.#requested.delete(id);
     }
-    if (free.length > 0) this.#save();
+    if (selected.length > 0) this.#save();
   }
 
   #command(command: 'hold' | 'release', queueId: string): void {

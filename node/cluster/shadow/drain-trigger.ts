@@ -13,7 +13,7 @@ const STUCK_AFTER_MS = 60_000; // An election, or an etcd restart for new certif
 export class DrainTrigger {
   readonly #drain: Pick<Drain, 'begin' | 'end'>;
   readonly #nowMs: () => number;
-  #aloneSinceMs: number | null = null;
+  #noQuorumSinceMs: number | null = null;
 
   constructor(drain: Pick<Drain, 'begin' | 'end'>, nowMs: () => number) {
     this.#drain = drain;
@@ -28,9 +28,9 @@ export class DrainTrigger {
     departure,
   }: Pick<ClusterView, 'self' | 'members' | 'quorum' | 'departure'>): void {
     if (!members.some(({ node }) => node === self)) return;
-    if (quorum) this.#aloneSinceMs = null;
-    else this.#aloneSinceMs ??= this.#nowMs();
-    const isStuck = this.#aloneSinceMs !== null && this.#nowMs() - this.#aloneSinceMs > STUCK_AFTER_MS;
+    if (quorum) this.#noQuorumSinceMs = null;
+    else this.#noQuorumSinceMs ??= this.#nowMs();
+    const isStuck = this.#noQuorumSinceMs !== null && this.#nowMs() - this.#noQuorumSinceMs > STUCK_AFTER_MS;
     if (departure?.node === self && departure.givenUp === '' && !isStuck) this.#drain.begin();
     else this.#drain.end();
   }

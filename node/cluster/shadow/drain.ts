@@ -38,7 +38,7 @@ const FIRST_ATTEMPT_MS = 5000;
 const SUCCESSORS_WAIT_MS = 30_000; // How long to wait for the takeover of a removed holder.
 const BATCH_SIZE = 500; // Messages per request. The holder moves each file and syncs several times.
 /** At this run level, a message that `protect` or `send` has started stays where it is and cannot be handed over. */
-const STOPPED =
+const RUN_LEVEL_STOPPED_REASON =
   'its run level is "stopped": set it to "draining", under System or with sealgate system run-level';
 
 const handoverSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
@@ -149,14 +149,15 @@ export class Drain {
       held: held.size,
       handedOver: this.#handedOver,
       waitsFor:
-        this.#waitsFor || (line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? STOPPED : ''),
+        this.#waitsFor ||
+        (line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? RUN_LEVEL_STOPPED_REASON : ''),
     };
   }
 
   /** Call periodically. Rejects with file system errors. */
   async tick(): Promise<void> {
     if (performance.now() - this.#polledMs < POLL_MS) return;
-    if (this.#handover !== null) await this.#settle(this.#handover);
+    if (this.#handover !== null) await this.#completeHandover(this.#handover);
     if (!this.#draining) this.#holds.release((queueId) => !this.isHandingOver(spoolIdIn(queueId) ?? ''));
     else if (this.#handover === null) await this.#poll();
     this.#polledMs = performance.now();
@@ -168,9 +169,9 @@ export class Drain {
     if (!this.#ports.copiesOff()) this.#putOnHold();
     const isEmpty = locations.line.size + locations.queued.size + locations.held.size === 0;
     if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
-    const before = this.#idle;
+    const previouslyIdle = this.#idle;
     this.#idle = idleMessages(layout, locations);
-    const ready = [...this.#idle.intersection(before)];
+    const ready = [...this.#idle.intersection(previouslyIdle)];
     const byHolder = Object.groupBy(ready, (id) => registry.get(id)?.holder ?? '');
     const { '': uncopied = [], ...copied } = byHolder;
     this.#waitsFor = this.#reason(uncopied.length, locations);
@@ -196,10 +197,10 @@ export class Drain {
   /** Deferred entries are put on hold immediately, since their retry may be hours away. New ones get time for a first attempt. */
   #putOnHold(): void {
     const { deferred, fresh } = listQueue(this.#ports.layout);
-    const hadTime = performance.now() - this.#sinceMs > FIRST_ATTEMPT_MS;
+    const firstAttemptElapsed = performance.now() - this.#sinceMs > FIRST_ATTEMPT_MS;
     const ids = deferred.flatMap(({ queueId, held }) => (held ? [] : [queueId]));
     const stays = (queueId: string): boolean => this.#cannotMove(spoolIdIn(queueId) ?? '');
-    this.#holds.put((hadTime ? [...ids, ...fresh] : ids).filter((queueId) => !stays(queueId)));
+    this.#holds.put((firstAttemptElapsed ? [...ids, ...fresh] : ids).filter((queueId) => !stays(queueId)));
     this.#holds.release(stays);
   }
 
@@ -221,7 +222,7 @@ export class Drain {
     const handover = { holder, ids: [...ids] };
     writeHandover(this.#handoverFile, handover);
     this.#handover = handover;
-    await this.#settle(handover);
+    await this.#completeHandover(handover);
   }
 
   #waitFor(holder: string): void {
@@ -237,7 +238,7 @@ export class Drain {
     return taken ?? [];
   }
 
-  async #settle(handover: Handover): Promise<void> {
+  async #completeHandover(handover: Handover): Promise<void> {
     const { registry, requestTake, isMember, relinquish, onDoubtful, log } = this.#ports;
     const { holder, ids } = handover;
     const response = await requestTake(holder, ids);
@@ -252,10 +253,10 @@ export class Drain {
       onDoubtful(ids.length - taken.length);
     }
     await relinquish(taken);
-    const isTaken = new Set(taken);
-    this.#holds.forget((queueId) => isTaken.has(spoolIdIn(queueId) ?? ''));
+    const takenIds = new Set(taken);
+    this.#holds.forget((queueId) => takenIds.has(spoolIdIn(queueId) ?? ''));
     // The holder has no copy of these, so a new one must be made.
-    for (const id of ids) if (!isTaken.has(id) && registry.get(id)) registry.note(id, null);
+    for (const id of ids) if (!takenIds.has(id) && registry.get(id)) registry.note(id, null);
     rmSync(this.#handoverFile, { force: true });
     this.#handover = null;
     this.#handedOver += taken.length;

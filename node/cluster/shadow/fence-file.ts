@@ -12,7 +12,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 /** The kernel generates a new value at each boot. */
@@ -81,7 +81,7 @@ function writeFence(
   { edition, openUntilNs, askUnless, graceMs }: WrittenFence,
 ): void {
   const stored = { v: 1, bootId: boot, edition, openUntilNs: String(openUntilNs), askUnless, graceMs };
-  writeFileSync(`${path}.new`, JSON.stringify(stored), { mode: SHOWN_MODE });
+  writeFileSync(`${path}.new`, JSON.stringify(stored), { mode: WORLD_READABLE_MODE });
   renameSync(`${path}.new`, path);
 }
 

@@ -6,7 +6,7 @@ import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
 import { operatorActions } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
-import { promisesIn } from './promises.ts';
+import { takeoverPromises } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';
 import { grantResponseSchema } from './shadow-protocol.ts';
 import { Takeover } from './takeover.ts';
@@ -20,10 +20,13 @@ export interface HolderSide {
 }
 
 /** What the holder side needs from the owner side. */
-type OfOwner = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
+type OwnerCallbacks = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
   Pick<CopyRoutesPorts, 'isHere' | 'owns' | 'onRestored'>;
 
-export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: OfOwner): HolderSide {
+export function holderSide(
+  ports: SidePorts,
+  { admit, onAdopting, ...ownerCallbacks }: OwnerCallbacks,
+): HolderSide {
   const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
   const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
   const notes = new Map<string, OwnerNotes>();
@@ -54,7 +57,7 @@ export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: 
     onAdopting,
     log,
   });
-  const promises = promisesIn({ folderOf: (owner) => store.folderOf(owner), bootId, nowNs });
+  const promises = takeoverPromises({ folderOf: (owner) => store.folderOf(owner), bootId, nowNs });
   const onFollowed = (owner: string, epoch: number, before: string): Promise<void> =>
     notesOf(owner).noteClaim(epoch, before);
   const takeover = new Takeover({ cluster, store, promises, adopt: adopting.adopt, onFollowed, log });
@@ -62,7 +65,7 @@ export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: 
     store,
     takeover,
     notesOf,
-    routes: copyRoutes({ self, store, notesOf, takeover, promises, adoption: adopting, ...ofOwner }),
+    routes: copyRoutes({ self, store, notesOf, takeover, promises, adoption: adopting, ...ownerCallbacks }),
     async stop() {
       await adopting.close();
       for (const one of notes.values()) await one.close();

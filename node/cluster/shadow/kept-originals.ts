@@ -12,13 +12,13 @@ import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
-import { keepSpares } from '#node/storage/spool/spare-files.ts';
+import { fileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
-const GATHER_MS = 250; // One sync covers all files released in this period. Nothing waits for it.
-const ENDED = /^\d+\.tmp$/;
+const BATCH_DELAY_MS = 250; // One sync covers all files released in this period. Nothing waits for it.
+const RELEASED_FILE_NAME = /^\d+\.tmp$/;
 
-export interface KeptOriginals {
+export interface RetainedOriginals {
   /**
    * Removes the original's name immediately, if it exists. `mayBeRead` means that the file may be open, so it must not
    * be reused.
@@ -27,20 +27,20 @@ export interface KeptOriginals {
   stop(): Promise<void>;
 }
 
-export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): KeptOriginals {
+export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): RetainedOriginals {
   for (const name of existsSync(spoolKept) ? readdirSync(spoolKept) : []) {
-    if (ENDED.test(name)) rmSync(join(spoolKept, name), { force: true });
+    if (RELEASED_FILE_NAME.test(name)) rmSync(join(spoolKept, name), { force: true });
   }
-  const spares = keepSpares(spoolSpare);
-  const ended: string[] = [];
+  const recycler = fileRecycler(spoolSpare);
+  const released: string[] = [];
   let serial = 0;
   let timer: NodeJS.Timeout | null = null;
   let flushing = Promise.resolve();
 
-  async function toSpares(paths: readonly string[]): Promise<void> {
+  async function recycle(paths: readonly string[]): Promise<void> {
     try {
       await syncNamesIn(spoolKept);
-      for (const path of paths) await spares.end(path);
+      for (const path of paths) await recycler.end(path);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'files of finished messages were not removed');
     }
@@ -50,28 +50,28 @@ export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): Kept
     if (timer === null) return;
     clearTimeout(timer);
     timer = null;
-    const paths = ended.splice(0);
-    flushing = flushing.then(() => toSpares(paths));
+    const paths = released.splice(0);
+    flushing = flushing.then(() => recycle(paths));
   }
 
   return {
     end(spoolId, mayBeRead) {
-      const kept = join(spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
-      if (mayBeRead) return rmSync(kept, { force: true });
+      const originalPath = join(spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
+      if (mayBeRead) return rmSync(originalPath, { force: true });
       const path = join(spoolKept, `${serial++}.tmp`);
       try {
-        renameSync(kept, path);
+        renameSync(originalPath, path);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
         throw error;
       }
-      ended.push(path);
-      timer ??= setTimeout(flush, GATHER_MS);
+      released.push(path);
+      timer ??= setTimeout(flush, BATCH_DELAY_MS);
     },
     async stop() {
       flush();
       await flushing;
-      spares.stop();
+      recycler.stop();
     },
   };
 }

@@ -21,7 +21,7 @@ export interface Admission {
   readonly owned: readonly string[];
 }
 
-export function leftovers(
+export function adoptionCleanup(
   layout: Layout,
   ownSpool: Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain' | 'reclaim'>,
 ): (ids: readonly string[]) => Promise<Admission> {
@@ -36,15 +36,15 @@ export function leftovers(
   return async (ids) => {
     for (const [key, atMs] of commandedMs) if (performance.now() - atMs > REPEAT_MS) commandedMs.delete(key);
     await ownSpool.dropAgain(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
-    const present = new Set(ids.filter((id) => originalOf(layout, id) !== null));
+    const withOriginal = new Set(ids.filter((id) => originalOf(layout, id) !== null));
     const queued = new Set(namesIn(layout.queueReady).map(spoolIdIn));
-    const cleared = new Set(ids.filter((id) => !present.has(id) && !queued.has(id)));
+    const cleared = new Set(ids.filter((id) => !withOriginal.has(id) && !queued.has(id)));
     ownSpool.reclaim([...cleared]);
     const remembered = [...goneFromQueue(layout)].filter((queueId) => cleared.has(spoolIdIn(queueId) ?? ''));
     const queueIds = remembered.filter(isDue);
     if (queueIds.length > 0)
       dropQueueCommand(layout, { command: 'forget', queueIds, by: 'cluster' }, Date.now());
     for (const queueId of remembered) cleared.delete(spoolIdIn(queueId) ?? '');
-    return { ready: [...cleared], owned: [...present].filter((id) => !ownSpool.isInDoubt(id)) };
+    return { ready: [...cleared], owned: [...withOriginal].filter((id) => !ownSpool.isInDoubt(id)) };
   };
 }

@@ -185,10 +185,10 @@ const textOf = (progress: Progress | null): string =>
 
 function mergedRecipients(
   before: MessageEntry['recipients'],
-  now: readonly DecidedRecipient[],
+  latest: readonly DecidedRecipient[],
 ): readonly DecidedRecipient[] {
-  const again = new Set(now.map(({ recipient }) => recipient));
-  return [...(before ?? []).filter(({ recipient }) => !again.has(recipient)), ...now];
+  const redecided = new Set(latest.map(({ recipient }) => recipient));
+  return [...(before ?? []).filter(({ recipient }) => !redecided.has(recipient)), ...latest];
 }
 
 function isDone({ recipients, held, queued, left }: MessageEntry): boolean {

@@ -34,7 +34,7 @@ export async function operatorActions(
   ledger: Pick<LedgerPort, 'readStream'>,
   spoolId: string,
 ): Promise<OperatorActions> {
-  const fates = new Map<string, 'deleted' | 'bounced' | 'released'>();
+  const outcomes = new Map<string, 'deleted' | 'bounced' | 'released'>();
   const deletedQueueIds: string[] = [];
   const released: string[] = [];
   for (const stored of await ledger.readStream(mailStream(spoolId))) {
@@ -49,10 +49,15 @@ export async function operatorActions(
       if (digestOf(part) !== digestOf(queueIdOf(spoolId, 0, recipients))) continue;
     }
     const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
-    const fate = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';
-    for (const address of recipients) fates.set(address, fate);
+    const outcome = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';
+    for (const address of recipients) outcomes.set(address, outcome);
   }
-  const having = (fate: string): string[] =>
-    [...fates.keys()].filter((address) => fates.get(address) === fate);
-  return { deleted: having('deleted'), bounced: having('bounced'), deletedQueueIds, released };
+  const recipientsWith = (outcome: string): string[] =>
+    [...outcomes.keys()].filter((address) => outcomes.get(address) === outcome);
+  return {
+    deleted: recipientsWith('deleted'),
+    bounced: recipientsWith('bounced'),
+    deletedQueueIds,
+    released,
+  };
 }

@@ -19,7 +19,7 @@ import type { OwnState } from './own-state.ts';
 import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.ts';
 
 const MS = 1_000_000n;
-const DROPPED_KEPT_MS = 3_600_000;
+const DROPPED_RETENTION_MS = 3_600_000;
 const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const STEP_MS_MAX = 1000;
 const QUERY_FORMER_MS = 1000;
@@ -78,7 +78,7 @@ export class OwnSpool {
   #published = '';
   readonly #dropped: Set<string>;
   readonly #promises: PromiseRequests;
-  readonly #former: Set<string>;
+  readonly #idsBeforeRemoval: Set<string>;
   #queryFormerAtNs = 0n;
 
   constructor(ports: OwnSpoolPorts) {
@@ -86,7 +86,7 @@ export class OwnSpool {
     this.#promises = new PromiseRequests(ports);
     this.#state = ports.load();
     this.#dropped = new Set(this.#state?.dropped.map(({ id }) => id));
-    this.#former = new Set(this.#state?.former?.flatMap(({ ids }) => ids));
+    this.#idsBeforeRemoval = new Set(this.#state?.former?.flatMap(({ ids }) => ids));
   }
 
   /** The epoch for requests to holders; null unless this gateway is known to own its spool. */
@@ -106,7 +106,7 @@ export class OwnSpool {
   }
 
   get isHandingBack(): boolean {
-    return this.#former.size > 0;
+    return this.#idsBeforeRemoval.size > 0;
   }
 
   /** Another gateway has taken the message permanently. */
@@ -116,14 +116,14 @@ export class OwnSpool {
 
   /** Another gateway has the message or may have it, so it is neither delivered nor copied. */
   isInDoubt(id: string): boolean {
-    if (this.#state === null || this.#dropped.has(id) || this.#former.has(id)) return true;
+    if (this.#state === null || this.#dropped.has(id) || this.#idsBeforeRemoval.has(id)) return true;
     const { returning, epoch } = this.#state;
     return returning !== null && !(returning.renewed && id.startsWith(this.#prefix(epoch)));
   }
 
   /** True if an outstanding query could report the message as adopted, which would drop it a second time. */
   mayBeDroppedAgain(id: string): boolean {
-    return this.#former.has(id) || (this.isReturning && this.#dropped.has(id));
+    return this.#idsBeforeRemoval.has(id) || (this.isReturning && this.#dropped.has(id));
   }
 
   onView(view: ClusterView): void {
@@ -182,7 +182,7 @@ export class OwnSpool {
     this.#waitedMs = this.isReturning ? this.#waitedMs + Math.min(stepMs, STEP_MS_MAX) : 0;
     try {
       await this.#requestPromises();
-      if (this.isReturning && !this.#returning) await this.#return();
+      if (this.isReturning && !this.#returning) await this.#resumeAfterTakeover();
       if (this.isHandingBack) await this.#handBack();
     } catch (error) {
       this.#ports.log.warn({ error: (error as Error).message }, 'own spool: not settled yet');
@@ -206,7 +206,9 @@ export class OwnSpool {
     if (this.#state === null) return '';
     const { returning, epoch } = this.#state;
     if (returning !== null && !returning.renewed) return NO_PREFIX;
-    return returning !== null || this.#dropped.size + this.#former.size > 0 ? this.#prefix(epoch) : '';
+    return returning !== null || this.#dropped.size + this.#idsBeforeRemoval.size > 0
+      ? this.#prefix(epoch)
+      : '';
   }
 
   #prefix(epoch: number): string {
@@ -252,10 +254,10 @@ export class OwnSpool {
     return this.#promises.mayHold(node);
   }
 
-  async #return(): Promise<void> {
+  async #resumeAfterTakeover(): Promise<void> {
     this.#returning = true;
     try {
-      if (!(await this.#renewed())) return;
+      if (!(await this.#renewEpoch())) return;
       const adopted = await this.#adoptedByOthers();
       if (adopted === null) return;
       await this.relinquish([...adopted]);
@@ -274,9 +276,9 @@ export class OwnSpool {
   async relinquish(ids: readonly string[]): Promise<void> {
     const atMs = this.#ports.nowMs();
     if (this.#state === null) return;
-    const kept = this.#state.dropped.filter((one) => atMs - one.atMs < DROPPED_KEPT_MS);
+    const retained = this.#state.dropped.filter((one) => atMs - one.atMs < DROPPED_RETENTION_MS);
     for (const id of ids) this.#dropped.add(id);
-    this.#save({ ...this.#state, dropped: [...kept, ...ids.map((id) => ({ id, atMs }))] });
+    this.#save({ ...this.#state, dropped: [...retained, ...ids.map((id) => ({ id, atMs }))] });
     await this.#ports.dropMessages(ids);
     for (const id of ids) this.#ports.registry.forget(id);
   }
@@ -289,10 +291,10 @@ export class OwnSpool {
 
   /** Clears the dropped mark from messages that are about to become ours again. Durable when it returns. */
   reclaim(ids: readonly string[]): void {
-    const again = new Set(ids.filter((id) => this.#dropped.has(id)));
-    if (this.#state === null || again.size === 0) return;
-    this.#save({ ...this.#state, dropped: this.#state.dropped.filter(({ id }) => !again.has(id)) });
-    for (const id of again) this.#dropped.delete(id);
+    const reclaimed = new Set(ids.filter((id) => this.#dropped.has(id)));
+    if (this.#state === null || reclaimed.size === 0) return;
+    this.#save({ ...this.#state, dropped: this.#state.dropped.filter(({ id }) => !reclaimed.has(id)) });
+    for (const id of reclaimed) this.#dropped.delete(id);
   }
 
   async #handBack(): Promise<void> {
@@ -308,14 +310,14 @@ export class OwnSpool {
     await this.relinquish([...taken]);
     this.#save({ ...this.#state, former: [] });
     log.warn(
-      { kept: this.#former.size - taken.size, dropped: taken.size },
+      { kept: this.#idsBeforeRemoval.size - taken.size, dropped: taken.size },
       'messages handed back to the cluster',
     );
-    this.#former.clear();
+    this.#idsBeforeRemoval.clear();
   }
 
   /** Reclaims the spool in etcd under a new epoch. Returns true once that is done. */
-  async #renewed(): Promise<boolean> {
+  async #renewEpoch(): Promise<boolean> {
     if (this.#state?.returning?.renewed) return true;
     if (!this.#view?.quorum) return false;
     const { renewed, epoch } = await this.#ports.cluster.renewSpool(this.#view.spoolEpoch);
@@ -332,31 +334,31 @@ export class OwnSpool {
     if (epoch === undefined || !returning) return null;
     const old = (await this.#ports.messagesOnDisk()).filter((id) => !id.startsWith(this.#prefix(epoch)));
     const adopted = new Set<string>();
-    const silent: string[] = [];
+    const unresponsive: string[] = [];
     const queried = new Set<string>();
     for (const node of this.#claimants(returning.claimants, queried)) {
       const response = await this.#ports.queryAdopted(node, returning.since, epoch, old);
-      if (response === null) silent.push(node);
+      if (response === null) unresponsive.push(node);
       for (const id of response?.ids ?? []) adopted.add(id);
       this.#addClaimants(response?.claimants ?? []);
     }
-    if (silent.length === 0) return adopted;
-    const gone = await Promise.all(silent.map((node) => this.#ports.takeOver(node)));
+    if (unresponsive.length === 0) return adopted;
+    const gone = await Promise.all(unresponsive.map((node) => this.#ports.takeOver(node)));
     if (gone.includes(false)) this.#waitedMs = 0;
     if (gone.includes(false) || this.#waitedMs < this.#ports.graceMs) return null;
-    const kept = old.filter((id) => !adopted.has(id));
-    for (const node of silent) await this.#ports.keepFrom(node, kept);
-    this.#ports.onDoubtful(kept.length);
+    const retained = old.filter((id) => !adopted.has(id));
+    for (const node of unresponsive) await this.#ports.keepFrom(node, retained);
+    this.#ports.onDoubtful(retained.length);
     return adopted;
   }
 
   *#claimants(known: readonly string[], queried: Set<string>): Generator<string> {
-    for (let open = known; ; ) {
-      const next = open.find((node) => !queried.has(node));
+    for (let candidates = known; ; ) {
+      const next = candidates.find((node) => !queried.has(node));
       if (next === undefined) return;
       queried.add(next);
       yield next;
-      open = this.#state?.returning?.claimants ?? [];
+      candidates = this.#state?.returning?.claimants ?? [];
     }
   }
 

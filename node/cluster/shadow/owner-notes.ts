@@ -31,9 +31,9 @@ export class OwnerNotes {
   readonly #adoptedFile: SyncedLines;
   readonly #progress = new Map<string, Progress>();
   readonly #adopted = new Map<string, { epoch: number; to: string }>();
-  readonly #before = new Map<number, string>();
+  readonly #previousClaimants = new Map<number, string>();
   #lines = 0;
-  #noting: Promise<void> = Promise.resolve();
+  #pendingWrite: Promise<void> = Promise.resolve();
   #compacting: Promise<void> = Promise.resolve();
 
   constructor(folder: string) {
@@ -46,11 +46,11 @@ export class OwnerNotes {
       if (progress.success) this.#progress.set(progress.data.spoolId, trustedProgress(progress.data));
     }
     for (const line of this.#adoptedFile.read()) {
-      const noted = adoptionSchema.safeParse(line);
-      if (!noted.success) continue;
-      if ('claim' in noted.data) this.#before.set(noted.data.claim, noted.data.before);
-      else if ('back' in noted.data) this.#adopted.delete(noted.data.back);
-      else this.#adopted.set(noted.data.id, noted.data);
+      const record = adoptionSchema.safeParse(line);
+      if (!record.success) continue;
+      if ('claim' in record.data) this.#previousClaimants.set(record.data.claim, record.data.before);
+      else if ('back' in record.data) this.#adopted.delete(record.data.back);
+      else this.#adopted.set(record.data.id, record.data);
     }
   }
 
@@ -79,17 +79,17 @@ export class OwnerNotes {
 
   /** The gateway that adopted the message in an epoch after `since`, as far as this gateway decided it. */
   adopterOf(id: string, since = -1): string | null {
-    const noted = this.#adopted.get(id);
-    return noted && noted.epoch > since ? noted.to : null;
+    const record = this.#adopted.get(id);
+    return record && record.epoch > since ? record.to : null;
   }
 
   /** The owner has the message again. Durable when it resolves. */
   async noteBack(id: string): Promise<void> {
-    const noted = this.#adopted.get(id);
-    if (!noted) return;
+    const record = this.#adopted.get(id);
+    if (!record) return;
     this.#adopted.delete(id);
     await this.#adoptedFile.append({ back: id }).catch((error) => {
-      if (!this.#adopted.has(id)) this.#adopted.set(id, noted);
+      if (!this.#adopted.has(id)) this.#adopted.set(id, record);
       throw error;
     });
   }
@@ -105,28 +105,30 @@ export class OwnerNotes {
    * the owner had the message after them.
    */
   async noteAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {
-    const fresh = ids.filter((id) => this.adopterOf(id, since) === null);
-    if (fresh.length > 0) {
-      for (const id of fresh) this.#adopted.set(id, { epoch, to });
-      const noting = this.#adoptedFile.append(...fresh.map((id) => ({ id, epoch, to }))).catch((error) => {
-        for (const id of fresh) this.#adopted.delete(id);
-        if (this.#noting === noting) this.#noting = Promise.resolve();
-        throw error;
-      });
-      this.#noting = noting;
+    const unrecorded = ids.filter((id) => this.adopterOf(id, since) === null);
+    if (unrecorded.length > 0) {
+      for (const id of unrecorded) this.#adopted.set(id, { epoch, to });
+      const write = this.#adoptedFile
+        .append(...unrecorded.map((id) => ({ id, epoch, to })))
+        .catch((error) => {
+          for (const id of unrecorded) this.#adopted.delete(id);
+          if (this.#pendingWrite === write) this.#pendingWrite = Promise.resolve();
+          throw error;
+        });
+      this.#pendingWrite = write;
     }
-    await this.#noting;
+    await this.#pendingWrite;
   }
 
   async noteClaim(epoch: number, before: string): Promise<void> {
-    if (this.#before.get(epoch) === before) return; // A retry.
+    if (this.#previousClaimants.get(epoch) === before) return; // A retry.
     await this.#adoptedFile.append({ claim: epoch, before });
-    this.#before.set(epoch, before);
+    this.#previousClaimants.set(epoch, before);
   }
 
   /** The claimants that preceded our own claims, after epoch `since`. */
   claimantsSince(since: number): string[] {
-    return [...this.#before].flatMap(([epoch, before]) => (epoch > since + 1 ? [before] : []));
+    return [...this.#previousClaimants].flatMap(([epoch, before]) => (epoch > since + 1 ? [before] : []));
   }
 
   async close(): Promise<void> {

@@ -14,7 +14,7 @@ import { type FencePublisher, fencePublisher } from './fence-file.ts';
 import { GrantNotifier } from './grant-notifier.ts';
 import { shadowModeOf } from './holder-choice.ts';
 import { type HolderNotifier, holderNotifier } from './holder-notifier.ts';
-import { type KeptOriginals, keptOriginals } from './kept-originals.ts';
+import { type RetainedOriginals, retainedOriginals } from './kept-originals.ts';
 import { localMessages, namesIn } from './local-messages.ts';
 import { MessageRegistry } from './message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
@@ -34,7 +34,7 @@ import { FENCE_MARGIN_MS } from './timing.ts';
 export interface OwnerSide {
   readonly registry: MessageRegistry;
   readonly notifier: HolderNotifier;
-  readonly kept: KeptOriginals;
+  readonly kept: RetainedOriginals;
   readonly copies: CopyMaker;
   readonly reconcile: Reconcile;
   readonly ownSpool: OwnSpool;
@@ -49,13 +49,13 @@ export interface OwnerSide {
 }
 
 /** What the owner side needs from the holder side. */
-export type OfHolder = Pick<OwnSpoolPorts, 'takeOver' | 'keepFrom' | 'onDoubtful'>;
+export type HolderCallbacks = Pick<OwnSpoolPorts, 'takeOver' | 'keepFrom' | 'onDoubtful'>;
 
-export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
+export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): OwnerSide {
   const { settings, layout, client, cluster, view, nowNs, log } = ports;
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
-  const onDeposed = (now: number, owner: string): void => ownSpool.onDeposed(now, owner);
+  const onDeposed = (currentEpoch: number, owner: string): void => ownSpool.onDeposed(currentEpoch, owner);
   /** A call that the holder rejects if our spool was taken over. */
   const callAsOwner = <T>(node: string, operation: string, body: object, response: z.ZodType<T>) =>
     callGateway(client, node, operation, body, response, onDeposed);
@@ -69,17 +69,17 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const copies = copyMaker({ ...notifier, client, view, epoch, nowNs, mayHold, onDeposed });
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
   const heldBy = async (node: string): Promise<string[] | null> => {
-    const now = epoch();
+    const currentEpoch = epoch();
     // This query voids all copies that nobody adopted, so it must wait until ownership is settled here and known to the
     // holder.
-    if (now === null || ownSpool.isReturning || !restored.isSettled(node)) return null;
+    if (currentEpoch === null || ownSpool.isReturning || !restored.isSettled(node)) return null;
     const notify = async (ids: readonly string[]): Promise<boolean> =>
-      (await queryAdopted(ports, node, 0, now, ids)) !== null;
-    if (!(await grants.notify(node, notify)) || epoch() !== now) return null;
-    const response = await callAsOwner(node, 'held', { epoch: now }, heldResponseSchema);
-    return epoch() === now ? (response?.ids ?? null) : null;
+      (await queryAdopted(ports, node, 0, currentEpoch, ids)) !== null;
+    if (!(await grants.notify(node, notify)) || epoch() !== currentEpoch) return null;
+    const response = await callAsOwner(node, 'held', { epoch: currentEpoch }, heldResponseSchema);
+    return epoch() === currentEpoch ? (response?.ids ?? null) : null;
   };
-  const kept = keptOriginals(layout, log);
+  const kept = retainedOriginals(layout, log);
   const reconcile: Reconcile = new Reconcile({
     ...{ layout, registry, copies, notifier, kept, view, heldBy, nowNs, log },
     ownSpool: () => ownSpool,
@@ -87,8 +87,8 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   });
   const accepting = (): boolean => !drain.isDraining && !view()?.superseded;
   const mode = (): 'require' | 'prefer' | 'off' => {
-    const known = view();
-    return known === null ? 'require' : shadowModeOf(settings.spool.shadow, known);
+    const currentView = view();
+    return currentView === null ? 'require' : shadowModeOf(settings.spool.shadow, currentView);
   };
   let lastPolicy = '';
   const publishPolicy = (): void => {
@@ -104,7 +104,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const statePath = join(layout.shadow, 'own.json');
   const { leaseTtlMs } = settings.cluster;
   const ownSpool: OwnSpool = new OwnSpool({
-    ...ofHolder,
+    ...holderCallbacks,
     cluster,
     registry,
     registryComplete: () => reconcile.complete,
@@ -148,7 +148,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
       await ownSpool.relinquish(ids);
       reconcile.handedOver(ids);
     },
-    onDoubtful: ofHolder.onDoubtful,
+    onDoubtful: holderCallbacks.onDoubtful,
     lacksOriginal: (id) => reconcile.lacksOriginal(id),
     canCopy: () => copies.canCopy(),
     copiesOff: () => mode() === 'off',

@@ -17,11 +17,11 @@ import {
   type VerdictsReply,
 } from './local-wire.ts';
 
-const GATHER_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
+const BATCH_DELAY_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
 const WAITING_MAX = 50_000; // Queue limit while `peer` does not respond.
 
 export interface ProgressClient {
-  notify(notification: ProgressNotification): void;
+  notify(batch: ProgressNotification): void;
   reportDoubtful(count: number): void;
   /** Returns null without a response. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
@@ -39,10 +39,9 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
 
   async function flush(): Promise<void> {
     timer = null;
-    const notification = waiting.splice(0, NOTIFICATIONS_MAX);
+    const batch = waiting.splice(0, NOTIFICATIONS_MAX);
     try {
-      if (notification.length > 0)
-        await ipc.call('news', { news: notification } satisfies ProgressCalls['news']);
+      if (batch.length > 0) await ipc.call('news', { news: batch } satisfies ProgressCalls['news']);
       if (doubtful > 0) {
         const count = doubtful;
         await ipc.call('doubtful', { count } satisfies ProgressCalls['doubtful']);
@@ -59,14 +58,14 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
   }
 
   return {
-    notify(notification) {
+    notify(batch) {
       if (!isInCluster()) return;
-      if (waiting.length < WAITING_MAX) waiting.push(notification);
-      schedule(GATHER_MS);
+      if (waiting.length < WAITING_MAX) waiting.push(batch);
+      schedule(BATCH_DELAY_MS);
     },
     reportDoubtful(count) {
       doubtful += count;
-      schedule(GATHER_MS);
+      schedule(BATCH_DELAY_MS);
     },
     async verdicts(ids) {
       try {

@@ -72,12 +72,12 @@ export function mergedProgress(before: Progress | null | undefined, next: Progre
   const replaced = [WAITING, ON_HOLD, QUARANTINED].filter((marker) =>
     next.left.some((entry) => entry.startsWith(marker)),
   );
-  const kept = before.left.filter((entry) => !replaced.some((marker) => entry.startsWith(marker)));
+  const retained = before.left.filter((entry) => !replaced.some((marker) => entry.startsWith(marker)));
   return {
     spoolId: next.spoolId,
     recipients: [
       ...new Set([...before.recipients.filter((address) => !waiting.has(address)), ...next.recipients]),
     ],
-    left: [...new Set([...kept, ...next.left])],
+    left: [...new Set([...retained, ...next.left])],
   };
 }

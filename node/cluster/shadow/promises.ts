@@ -14,7 +14,7 @@ import { PROMISE_MS_MAX } from './timing.ts';
 
 const promiseSchema = z.object({ bootId: z.string(), untilNs: z.string().regex(/^\d{1,20}$/) });
 
-export interface Promises {
+export interface TakeoverPromises {
   give(owner: string, forMs: number): void;
   mayClaim(owner: string): boolean;
 }
@@ -26,7 +26,7 @@ export interface PromisesOptions {
   readonly nowNs: () => bigint;
 }
 
-export function promisesIn({ folderOf, bootId, nowNs }: PromisesOptions): Promises {
+export function takeoverPromises({ folderOf, bootId, nowNs }: PromisesOptions): TakeoverPromises {
   const until = new Map<string, bigint>();
 
   function untilOf(owner: string): bigint {

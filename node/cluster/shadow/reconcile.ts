@@ -14,10 +14,10 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { CopyMaker } from './copy-maker.ts';
-import { readDone } from './done-recipients.ts';
+import { readPriorProgress } from './done-recipients.ts';
 import type { Drain } from './drain.ts';
 import type { HolderNotifier } from './holder-notifier.ts';
-import type { KeptOriginals } from './kept-originals.ts';
+import type { RetainedOriginals } from './kept-originals.ts';
 import { arrivingFile, localMessages, originalOf } from './local-messages.ts';
 import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
@@ -34,7 +34,7 @@ export interface ReconcilePorts {
   readonly registry: MessageRegistry;
   readonly copies: CopyMaker;
   readonly notifier: HolderNotifier;
-  readonly kept: Pick<KeptOriginals, 'end'>;
+  readonly kept: Pick<RetainedOriginals, 'end'>;
   readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
   readonly drain: () => Pick<Drain, 'isHandingOver' | 'isHolding'>;
   readonly view: () => ClusterView | null;
@@ -50,11 +50,11 @@ export class Reconcile {
   #orphans = new Map<string, bigint>();
   #isSecondPass = false;
   /** Quarantined files that can stand in for a missing original. */
-  #standIns = new Map<string, string>();
+  #substituteFiles = new Map<string, string>();
   /** Messages that cannot be copied for lack of an original; checked again at the next comparison. */
   readonly #withoutOriginal = new Set<string>();
-  #stamp = '';
-  #isWanted = false;
+  #folderMtimes = '';
+  #compareRequested = false;
   #earliestNs = 0n;
   /** Messages whose holder was lost, with that holder. It gets a discard once there is a new holder or the message is done. */
   readonly #lostHolders = new Map<string, string>();
@@ -81,22 +81,22 @@ export class Reconcile {
 
   /** Brings the next comparison forward. */
   compareSoon(): void {
-    this.#isWanted = true;
+    this.#compareRequested = true;
   }
 
   /** Never rejects. */
   async compareWhenDue(): Promise<void> {
     const { layout, nowNs, log } = this.#ports;
     // Operators delete quarantined messages and put queued ones on hold without a notification.
-    const stamp = [layout.spoolHold, layout.queueCommands]
+    const mtimes = [layout.spoolHold, layout.queueCommands]
       .map((folder) => statSync(folder, { bigint: true, throwIfNoEntry: false })?.mtimeNs)
       .join();
-    if (stamp !== this.#stamp) this.compareSoon();
-    this.#stamp = stamp;
-    const isDue = nowNs() >= this.#dueNs || (this.#isWanted && nowNs() >= this.#earliestNs);
+    if (mtimes !== this.#folderMtimes) this.compareSoon();
+    this.#folderMtimes = mtimes;
+    const isDue = nowNs() >= this.#dueNs || (this.#compareRequested && nowNs() >= this.#earliestNs);
     if (this.#comparing || !isDue) return;
     this.#comparing = true;
-    this.#isWanted = false;
+    this.#compareRequested = false;
     try {
       await this.compare();
     } catch (error) {
@@ -122,12 +122,12 @@ export class Reconcile {
     for (const { node, alive, role } of view()?.members ?? []) {
       if (node === view()?.self || role === 'witness') continue;
       const queriedNs = this.#ports.nowNs();
-      const isVoid = (id: string): boolean => this.#ports.notifier.isDiscarding(node, id);
-      const wereVoid = new Set([...registry.ids()].filter(isVoid));
+      const isBeingDiscarded = (id: string): boolean => this.#ports.notifier.isDiscarding(node, id);
+      const discardingBefore = new Set([...registry.ids()].filter(isBeingDiscarded));
       const held = alive ? await this.#ports.heldBy(node) : null;
       if (held === null) allResponded = false;
       else {
-        const copies = held.filter((id) => !wereVoid.has(id) && !isVoid(id));
+        const copies = held.filter((id) => !discardingBefore.has(id) && !isBeingDiscarded(id));
         this.#compareWith(node, new Set(copies), queriedNs, orphans);
       }
     }
@@ -143,14 +143,14 @@ export class Reconcile {
     for (const id of first.live) {
       if (registry.get(id) || ownSpool.isDropped(id)) continue;
       registry.found(id);
-      const done = readDone(layout, id);
+      const done = readPriorProgress(layout, id);
       if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
     }
     const second = await localMessages(layout);
-    const here = first.live.union(second.live);
-    for (const id of [...registry.ids()]) if (!here.has(id) && this.#isOld(id, beganNs)) this.done(id);
-    for (const id of second.kept) if (!here.has(id) && !registry.get(id)) this.done(id);
-    this.#standIns = new Map();
+    const onDisk = first.live.union(second.live);
+    for (const id of [...registry.ids()]) if (!onDisk.has(id) && this.#isOld(id, beganNs)) this.done(id);
+    for (const id of second.kept) if (!onDisk.has(id) && !registry.get(id)) this.done(id);
+    this.#substituteFiles = new Map();
     this.#withoutOriginal.clear();
     const waiting = waitingMessages(layout);
     const quarantined = quarantinedParts(layout);
@@ -158,7 +158,7 @@ export class Reconcile {
     for (const id of new Set([...waiting.keys(), ...onHold.keys()])) {
       if (ownSpool.isInDoubt(id)) continue;
       const { addresses, onlyFile } = waiting.get(id) ?? {};
-      if (onlyFile) this.#standIns.set(id, onlyFile);
+      if (onlyFile) this.#substituteFiles.set(id, onlyFile);
       else if (!second.kept.has(id) && originalOf(layout, id) === null) this.#withoutOriginal.add(id);
       if (addresses) registry.waitsFor(id, [...addresses]);
       if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
@@ -284,7 +284,7 @@ export class Reconcile {
   async #copy(id: string): Promise<void> {
     const { layout, ownSpool, drain } = this.#ports;
     if (this.#withoutOriginal.has(id) || ownSpool().isInDoubt(id) || drain().isHandingOver(id)) return;
-    const path = originalOf(layout, id) ?? this.#standIns.get(id);
+    const path = originalOf(layout, id) ?? this.#substituteFiles.get(id);
     if (path === undefined) {
       if (this.#ports.registry.get(id)?.held && arrivingFile(layout, id) === null)
         this.#withoutOriginal.add(id);

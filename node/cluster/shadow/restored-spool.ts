@@ -63,16 +63,16 @@ export class RestoredSpool {
 
   poll(): void {
     const { layout, view, log } = this.#ports;
-    const known = view();
-    if (this.#state === null || known === null) return;
-    const open = known.members.filter(
-      ({ node, role }) => node !== known.self && role !== 'witness' && !this.isSettled(node),
+    const currentView = view();
+    if (this.#state === null || currentView === null) return;
+    const unsettled = currentView.members.filter(
+      ({ node, role }) => node !== currentView.self && role !== 'witness' && !this.isSettled(node),
     );
-    if (open.length === 0 && known.quorum) {
+    if (unsettled.length === 0 && currentView.quorum) {
       rmSync(pathOf(layout), { force: true });
       this.#state = null;
     }
-    for (const { node, alive } of open) {
+    for (const { node, alive } of unsettled) {
       if (!alive || performance.now() < (this.#nextTryMs.get(node) ?? 0)) continue;
       this.#nextTryMs.set(node, Number.POSITIVE_INFINITY);
       void this.#settle(node)

@@ -7,11 +7,11 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
+import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { CopyReply, ShadowCalls } from './local-wire.ts';
 import { spoolPolicyFrom } from './spool-policy.ts';
-import { COPY_BYTES_PER_MS, COPY_MS } from './timing.ts';
+import { COPY_BYTES_PER_MS, COPY_TIMEOUT_MS } from './timing.ts';
 
 /** A standalone gateway is always in its first epoch. */
 const EPOCH = 1;
@@ -26,12 +26,12 @@ export interface SecondCopy {
   /** False while messages would be deferred for lack of a second copy. */
   possible(): Promise<boolean>;
   /** The hook for `SpoolWriter.commit`, which rejects with SpoolError `not-copied`. Null if no copy is needed. */
-  whileSpooling(spoolId: string): WhileSpooling | null;
+  whileSpooling(spoolId: string): SpoolingHook | null;
   close(): void;
 }
 
 /** An SMTP session that began before the drain can still send messages, which would be left behind. */
-const leaving: WhileSpooling = async () => {
+const rejectWhileDraining: SpoolingHook = async () => {
   throw new SpoolError('not-copied', 'this gateway is handing over its messages');
 };
 
@@ -54,7 +54,7 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
     },
     whileSpooling(spoolId) {
       const { shadow: mode = 'off', accepting = true } = policy.current() ?? {};
-      if (!accepting) return leaving;
+      if (!accepting) return rejectWhileDraining;
       if (mode === 'off') return null;
       return async (sizeBytes, bytes) => {
         const outcome = await requestCopy(peer, { spoolId, sizeBytes, bytes });
@@ -71,14 +71,14 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
  * durably. Never rejects: if `peer` is down or times out, the outcome is `none`.
  */
 async function requestCopy(peer: IpcClient, request: ShadowCalls['copy']): Promise<CopyReply['outcome']> {
-  const late = Promise.withResolvers<'none'>();
-  const timer = setTimeout(late.resolve, COPY_MS + request.sizeBytes / COPY_BYTES_PER_MS, 'none');
+  const timeout = Promise.withResolvers<'none'>();
+  const timer = setTimeout(timeout.resolve, COPY_TIMEOUT_MS + request.sizeBytes / COPY_BYTES_PER_MS, 'none');
   const query = peer.call<CopyReply>('copy', request).then(
     ({ outcome }) => outcome,
     () => 'none' as const,
   );
   try {
-    return await Promise.race([query, late.promise]);
+    return await Promise.race([query, timeout.promise]);
   } finally {
     clearTimeout(timer);
   }

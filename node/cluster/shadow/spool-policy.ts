@@ -8,7 +8,7 @@
 
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 
 const CHECK_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
 
@@ -70,6 +70,6 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
 }
 
 export function writeSpoolPolicy(path: string, policy: SpoolPolicy): void {
-  writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: SHOWN_MODE });
+  writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: WORLD_READABLE_MODE });
   renameSync(`${path}.new`, path);
 }

@@ -11,13 +11,13 @@ import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { copyReach } from './copy-reach.ts';
+import { holderReachability } from './copy-reach.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
 import { drainRoute } from './drain-protocol.ts';
 import { DrainTrigger } from './drain-trigger.ts';
 import { bootId } from './fence-file.ts';
 import { type HolderSide, holderSide } from './holder-side.ts';
-import { leftovers } from './leftovers.ts';
+import { adoptionCleanup } from './leftovers.ts';
 import { originalOf } from './local-messages.ts';
 import { lostHolders } from './lost-holders.ts';
 import { ownerSide } from './owner-side.ts';
@@ -39,7 +39,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   let view: ClusterView | null = null;
   let adopted = 0;
   let possibleDoubles = 0;
-  const side: SidePorts = {
+  const sharedPorts: SidePorts = {
     ...ports,
     view: () => view,
     nowNs: () => process.hrtime.bigint(),
@@ -47,7 +47,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   };
   const isInSpool = (id: string): boolean =>
     registry.get(id) !== undefined || originalOf(layout, id) !== null;
-  const holder: HolderSide = holderSide(side, {
+  const holder: HolderSide = holderSide(sharedPorts, {
     admit: (ids) => admit(ids),
     onAdopting(messages) {
       adopted += messages.length;
@@ -64,7 +64,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const onDoubtful = (count: number): void => {
     possibleDoubles += count;
   };
-  const owner = ownerSide(side, {
+  const owner = ownerSide(sharedPorts, {
     takeOver: (node) => holder.takeover.takeOver(node),
     async keepFrom(node, ids) {
       const state = holder.takeover.stateOf(node);
@@ -74,12 +74,12 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     onDoubtful,
   });
   const { registry, ownSpool, reconcile, drain, restored } = owner;
-  const admit = leftovers(layout, ownSpool);
+  const admit = adoptionCleanup(layout, ownSpool);
   const isSuperseded = (): boolean => view?.superseded === true;
   const drainTrigger = new DrainTrigger(drain, () => performance.now());
-  const reach = copyReach(side);
+  const reachability = holderReachability(sharedPorts);
   const checkHolders = lostHolders(
-    side.nowNs,
+    sharedPorts.nowNs,
     (node) => reconcile.holderLost(node),
     () => reconcile.compareSoon(),
   );
@@ -92,12 +92,12 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     isSuperseded,
     onDoubtful,
   });
-  const following = cluster.follow((now) => {
-    view = now;
-    drainTrigger.update(now);
-    ownSpool.onView(now);
+  const following = cluster.follow((latest) => {
+    view = latest;
+    drainTrigger.update(latest);
+    ownSpool.onView(latest);
     owner.publishPolicy();
-    void holder.takeover.poll(now);
+    void holder.takeover.poll(latest);
   });
   const counts = (): ShadowCounts => ({
     ...registry.counts(),
@@ -106,7 +106,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     possibleDoubles,
     returning: ownSpool.isReturning || ownSpool.isHandingBack,
     leaving: drain.isDraining,
-    refusing: isSuperseded() || (owner.mode() === 'require' && reach.nobody),
+    refusing: isSuperseded() || (owner.mode() === 'require' && reachability.nobody),
   });
   let lastCounts = '';
   const publishCounts = (): void => {
@@ -122,7 +122,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       log.error({ error: error.message }, 'messages were not handed over');
     });
     checkHolders(view);
-    reach.poll();
+    reachability.poll();
     restored.poll();
     void holder.takeover.poll(null);
     if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();

@@ -10,7 +10,7 @@
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { CopyStore } from './copy-store.ts';
-import type { Promises } from './promises.ts';
+import type { TakeoverPromises } from './promises.ts';
 
 export interface SpoolState {
   readonly epoch: number;
@@ -20,7 +20,7 @@ export interface SpoolState {
 export interface TakeoverPorts {
   readonly cluster: Pick<ClusterPort, 'claimSpool'>;
   readonly store: Pick<CopyStore, 'owners' | 'epochsOf'>;
-  readonly promises: Promises;
+  readonly promises: TakeoverPromises;
   /**
    * Adopts the copies from an epoch before the state's, as far as this gateway is entitled to them. If it rejects, it
    * is retried.

@@ -1,13 +1,13 @@
 /** Timeouts and intervals of the replicated spool. All use monotonic clocks. */
 
 /** A holder that has not confirmed a small message by then is busy or down, and the next one is tried. */
-export const HOLDER_MS = 2000;
+export const HOLDER_TIMEOUT_MS = 2000;
 /** Total time for a small message. Servers wait minutes after the final dot (RFC 5321 §4.5.3.2.6), but users do not. */
-export const COPY_MS = 10_000;
+export const COPY_TIMEOUT_MS = 10_000;
 /** Extends these timeouts by message size. A link slower than this (8 Mbit/s) is unsuitable for copies. */
 export const COPY_BYTES_PER_MS = 1024;
 /** The longest that a copy waits to be batched behind the previous request. Small compared with a round trip between sites. */
-export const GATHER_MS = 10;
+export const BATCH_DELAY_MS = 10;
 /** How long a holder that failed is tried last. */
 export const BACKOFF_MS = 30_000;
 /**

@@ -9,7 +9,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import { heldMails, isDamaged, STOPPED, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { heldFileOf, heldMails, isDamaged, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { namesIn } from './local-messages.ts';
 import type { QuarantinedPart } from './progress.ts';
@@ -61,10 +61,10 @@ const waitingOf = ({ recipients }: QueuedState): string[] =>
 
 export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
   const messages = new Map<string, WaitingMessage>();
-  const unclear = new Set<string | null>();
+  const undetermined = new Set<string | null>();
 
   function add(spoolId: string, addresses: readonly string[], file: string | null): void {
-    if (addresses.length === 0) unclear.add(spoolId);
+    if (addresses.length === 0) undetermined.add(spoolId);
     const message = messages.get(spoolId) ?? { addresses: new Set(), onlyFile: file };
     if (message.onlyFile !== file) message.onlyFile = null;
     for (const address of addresses) message.addresses.add(address);
@@ -73,8 +73,8 @@ export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
 
   function readSpool(): void {
     for (const { holdId, spoolId, held } of heldMails(layout))
-      add(spoolId, held && !isDamaged(holdId) ? held.recipients : [], sealedOf(layout, holdId));
-    for (const name of namesIn(layout.spoolReady)) unclear.add(spoolIdIn(name));
+      add(spoolId, held && !isDamaged(holdId) ? held.recipients : [], heldFileOf(layout, holdId));
+    for (const name of namesIn(layout.spoolReady)) undetermined.add(spoolIdIn(name));
   }
 
   readSpool();
@@ -83,8 +83,8 @@ export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
     const spoolId = spoolIdIn(state.queueId);
     if (spoolId !== null) add(spoolId, state.kind === 'mail' ? waitingOf(state) : [], null);
   }
-  for (const name of [...fresh, ...namesIn(layout.queueReports)]) unclear.add(spoolIdIn(name));
+  for (const name of [...fresh, ...namesIn(layout.queueReports)]) undetermined.add(spoolIdIn(name));
   readSpool();
-  for (const id of unclear) if (id !== null) messages.delete(id);
+  for (const id of undetermined) if (id !== null) messages.delete(id);
   return messages;
 }

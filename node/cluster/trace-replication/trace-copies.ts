@@ -17,13 +17,13 @@ import {
   type PeerRequest,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
-import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
-const PIECE_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
-const RETENTION_MS = KEPT_DAYS_MAX * 86_400_000;
+const CHUNK_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
+const RETENTION_MS = RETENTION_DAYS_MAX * 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 const POSITION = /^\d{1,20}\.\d{1,16}$/;
 
@@ -66,7 +66,7 @@ export function traceCopies(root: string): ClosableRoute {
     if (copy.at === null ? query.get('from') !== 'start' : query.get('from') !== copy.at) {
       return jsonReply({ at: copy.at }, 409);
     }
-    const lines = await wholeBody(body, PIECE_BYTES_MAX);
+    const lines = await wholeBody(body, CHUNK_BYTES_MAX);
     if (lines === null) return { status: 413 };
     const folder = join(root, owner);
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });

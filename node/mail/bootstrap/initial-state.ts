@@ -10,7 +10,7 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export const DEMO_DOMAIN = 'example.org';
@@ -30,7 +30,11 @@ export async function ensureInitialState(
   await authority.ensure(meta('authority'));
   const { length } = await ledger.readStream(RULE_SET_STREAM);
   if (length < 2) {
-    const save = { type: 'SaveRuleBookDraft' as const, book: defaultRuleSetIn(readsFormat()), at: atMs };
+    const save = {
+      type: 'SaveRuleBookDraft' as const,
+      book: defaultRuleSetIn(maxReadableFormat()),
+      at: atMs,
+    };
     if (length === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
     const publish = { type: 'PublishRuleBookDraft' as const, at: atMs };
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, meta('publish'));

@@ -55,7 +55,7 @@ import { keepRecords } from '#node/storage/decisions/record-writer.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
-import { keepSpares } from '#node/storage/spool/spare-files.ts';
+import { fileRecycler } from '#node/storage/spool/spare-files.ts';
 import { spoolReader } from '#node/storage/spool/spool-reader.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -232,7 +232,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
-  const ending = shutdown.add(messageFinisher(layout, shutdown.add(keepSpares(layout.spoolSpare)), log));
+  const ending = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
   const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({
     entry: new URL('./worker.ts', import.meta.url),
     workers: settings.protect.workers,

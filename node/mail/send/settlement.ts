@@ -9,7 +9,7 @@ import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
-import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
+import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import {
   type Attempt,
@@ -47,7 +47,7 @@ export interface SettlementPorts extends FollowPorts {
   /** How long undeliverable reports to external senders stay on hold. */
   readonly lifetimeMs: number;
   readonly pathOf: (queueId: string) => string;
-  readonly spares: SpareKeeper;
+  readonly spares: FileRecycler;
 }
 
 export interface Settlement {

@@ -25,7 +25,7 @@ import { queueFileOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts'
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { withReportsSigned } from '#node/storage/queue/reports-to-sign.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
-import { keepSpares } from '#node/storage/spool/spare-files.ts';
+import { fileRecycler } from '#node/storage/spool/spare-files.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { openCloudRoutes } from './cloud-routes.ts';
 import { countingSessions } from './connections/connector.ts';
@@ -86,7 +86,7 @@ export async function startSending(
   });
   shutdown.add(journal);
   const trace: SendTrace = (record) => traceJournal.write(record);
-  const spares = keepSpares(layout.queueSpare);
+  const spares = fileRecycler(layout.queueSpare);
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );

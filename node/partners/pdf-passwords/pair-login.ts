@@ -15,9 +15,9 @@ import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { replyPasswords } from '#domain/partners/pdf/reply-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type PairName, readPair, stepOf } from './pair-passwords.ts';
+import { type PairName, readPair } from './pair-passwords.ts';
 
 type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
 
@@ -54,7 +54,7 @@ export async function recordIpAttempt(
   meta: CommandMeta,
 ): Promise<void> {
   const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
-  const step = stepOf(meta, 'address');
+  const step = metaForStep(meta, 'address');
   await execute(ledger, pdfAddressDecider, streamOf(address), { type, at: meta.atMs }, step);
 }
 
@@ -82,7 +82,13 @@ export async function logIn(
   if (passwords.length === 0) return { kind: 'wrong' };
   const access = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(ports.ledger, pdfAccessDecider, access, attempt, stepOf(meta, 'attempt'));
+  const attempted = await execute(
+    ports.ledger,
+    pdfAccessDecider,
+    access,
+    attempt,
+    metaForStep(meta, 'attempt'),
+  );
   if (attempted.kind === 'refused') {
     const state = foldStream(pdfAccessDecider, await ports.ledger.readStream(access));
     return { kind: 'locked', untilMs: state.lockedUntil };
@@ -95,7 +101,7 @@ export async function logIn(
   if (matchedVersion === null) return { kind: 'wrong' };
   if (completes) {
     const success = { type: 'CompletePdfLogin', at: meta.atMs } as const;
-    await execute(ports.ledger, pdfAccessDecider, access, success, stepOf(meta, 'success'));
+    await execute(ports.ledger, pdfAccessDecider, access, success, metaForStep(meta, 'success'));
   }
   return { kind: 'in', password: matchedVersion };
 }

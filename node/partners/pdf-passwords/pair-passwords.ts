@@ -7,35 +7,18 @@
  * spool id), so reprocessing a message on any gateway finds the same password.
  */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { PDF_PASSWORD_EVENT, currentPassword, pdfPairDecider, pdfPairStream, type PdfPair, type PdfPairCommand, type PdfPairRefusal, type PdfPassword, type PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
+import { RETRIES_MAX, appendWithRetry, errorCode, execute, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type PasswordProblem, validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
-import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
-import {
-  currentPassword,
-  PDF_PASSWORD_EVENT,
-  type PdfPair,
-  type PdfPairCommand,
-  type PdfPairRefusal,
-  type PdfPassword,
-  type PdfPasswordOrigin,
-  pdfPairDecider,
-  pdfPairStream,
-} from '#domain/partners/pdf/pdf-pair.ts';
-import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
-import {
-  appendWithRetry,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  execute,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
+import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type KeysPort, type SecretEventRef } from '#node/pki/keys/port.ts';
+import { type LedgerPort } from '#node/storage/ledger/port.ts';
+import { type PasswordProblem, validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
+import { type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 
 export interface PairPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -152,8 +135,8 @@ async function recordPassword(
     const decision = pdfPairDecider.decide(command, state);
     if (decision.kind === 'refused') return { state, refusal: decision.refusal };
     // The same request may recur after its password was voided, and then needs a new event id.
-    const batchMeta = stepOf(meta, stored.length);
-    const newEvents = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
+    const batchMeta = metaForStep(meta, stored.length);
+    const newEvents = decision.events.map((event, i) => toNewEvent(pdfPairDecider, stream, event, batchMeta, i));
     try {
       await appendWithRetry(ports.ledger, newEvents, { stream, version: stored.length });
       appended = true;
@@ -190,11 +173,6 @@ export async function registerPartner(
   const set = await setPassword(ports, policy, pair, { password, origin: 'chosen', spoolId: '' }, meta);
   if (set.kind === 'refused') return set;
   const command = { type: 'AcceptPdfInvitation', at: meta.atMs } as const;
-  await execute(ports.ledger, pdfInvitationDecider, stream, command, stepOf(meta, 'accepted'));
+  await execute(ports.ledger, pdfInvitationDecider, stream, command, metaForStep(meta, 'accepted'));
   return { kind: 'done' };
-}
-
-/** Gives one step of a request its own event ids. */
-export function stepOf(meta: CommandMeta, step: string | number): CommandMeta {
-  return { ...meta, requestId: `${meta.requestId}|${step}` };
 }

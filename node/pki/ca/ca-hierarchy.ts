@@ -6,7 +6,7 @@
  * CA for both (S/MIME BR §7.1.2.2 g). With both in place, daily operation does not need the root's private key.
  */
 
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type AuthorityFacts,
@@ -34,11 +34,11 @@ import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   appendWithRetry,
   type CommandMeta,
-  draftOf,
   errorCode,
-  stepOf,
+  metaForStep,
+  toNewEvent,
 } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { generateKey, joinDrafts } from './generate-key.ts';
 import {
@@ -65,7 +65,7 @@ export async function ensureAuthority(
   if (found) return found;
   const root = await makeRoot(ports, settings, meta);
   const { state } = await readIssuing(ports);
-  const purposes = readsFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
+  const purposes = maxReadableFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
   const all = [
     root,
     ...(await Promise.all(purposes.map((p) => subordinate(ports, settings, root, p, state, meta)))),
@@ -93,7 +93,7 @@ export async function createIssuing(
   purpose: AuthorityPurpose,
   meta: CommandMeta,
 ): Promise<readonly string[]> {
-  const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
+  const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
   const { state, version } = await readIssuing(ports);
   const parent = { ...root, sign: authoritySigner(ports, root) };
   // Also create the other intermediate CA if it is missing, so that the root no longer has to issue.
@@ -126,7 +126,7 @@ export interface NewAuthority {
   readonly certificate: X509Certificate;
   readonly sign: Signer;
   /** The events, numbered from `from` within the request's batch. */
-  drafts(from: number): Draft[];
+  drafts(from: number): NewEvent[];
 }
 
 export async function makeRoot(
@@ -149,7 +149,7 @@ export async function makeRoot(
     drafts: (from) => [
       created(facts, meta, from),
       key.draft(from + 1),
-      draftOf(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, from + 2),
+      toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, from + 2),
     ],
   };
 }
@@ -198,8 +198,8 @@ export async function subordinate(
     drafts: (from) => [
       created(facts, meta, from),
       draft(from + 1),
-      draftOf(certificateDecider, certificateStream(certificate.sha256), issued, meta, from + 2),
-      draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, from + 3),
+      toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, from + 2),
+      toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, from + 3),
     ],
   };
 }
@@ -217,7 +217,7 @@ const anchorFacts = (certificate: X509Certificate) => ({
   notAfter: certificate.notAfterMs,
 });
 
-function created(facts: AuthorityFacts, meta: CommandMeta, index: number): Draft {
+function created(facts: AuthorityFacts, meta: CommandMeta, index: number): NewEvent {
   const event = { type: 'AuthorityCreated', ...facts, at: meta.atMs } as const;
-  return draftOf(authorityDecider, authorityStream(facts.authorityId), event, meta, index);
+  return toNewEvent(authorityDecider, authorityStream(facts.authorityId), event, meta, index);
 }

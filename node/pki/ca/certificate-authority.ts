@@ -10,7 +10,7 @@ import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { type CommandMeta, isLogReadOnly, stepOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, isLogReadOnly, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuing, ensureAuthority } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EnrolRequest, type EnrolResult, enrolPerson } from './enrol-person.ts';
@@ -69,7 +69,7 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
       const key = addressKey(request.address);
       const pending = inFlight.get(key);
       if (pending) return pending;
-      const running = ensureAuthority(ports, settings, stepOf(meta, 'authority'))
+      const running = ensureAuthority(ports, settings, metaForStep(meta, 'authority'))
         .then(async (root) => (await issuerFor(ports, 'people')) ?? root)
         .then((authority) => enrolPerson(ports, settings, authority, request, meta))
         .finally(() => inFlight.delete(key));

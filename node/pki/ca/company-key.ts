@@ -18,11 +18,11 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import {
   appendWithRetry,
   type CommandMeta,
-  draftOf,
   errorCode,
   isLogReadOnly,
   loadState,
-  stepOf,
+  metaForStep,
+  toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readAuthority } from './own-authority.ts';
@@ -80,10 +80,10 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
     at: meta.atMs,
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
-  const stepMeta = stepOf(meta, 'company-key');
+  const stepMeta = metaForStep(meta, 'company-key');
   const drafts = [
-    draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, stepMeta, 0),
-    draftOf(keyRecordDecider, eventRef.stream, generated, stepMeta, 1),
+    toNewEvent(companyKeyDecider, COMPANY_KEY_STREAM, chosen, stepMeta, 0),
+    toNewEvent(keyRecordDecider, eventRef.stream, generated, stepMeta, 1),
   ];
   await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
 }

@@ -1,10 +1,10 @@
 /** Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain. */
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** `request` is PKCS#10 DER, which contains the SubjectPublicKeyInfo verbatim. */
@@ -26,7 +26,7 @@ export function issuerChain(own: X509Certificate, others: readonly X509Certifica
 /** Appends an import event for each certificate that the log does not have yet. `keyId` is the private key of `own`. */
 export async function addImportDrafts(
   ledger: Pick<LedgerPort, 'readStream'>,
-  drafts: Draft[],
+  drafts: NewEvent[],
   { own, above, keyId }: { own: X509Certificate; above: readonly X509Certificate[]; keyId: string },
   meta: CommandMeta,
 ): Promise<void> {
@@ -36,6 +36,6 @@ export async function addImportDrafts(
     const facts = factsOfCertificate(certificate, certificate === own ? keyId : null);
     // The operator who chose the CA vouches for what it issues.
     const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
-    drafts.push(draftOf(certificateDecider, stream, imported, meta, drafts.length));
+    drafts.push(toNewEvent(certificateDecider, stream, imported, meta, drafts.length));
   }
 }

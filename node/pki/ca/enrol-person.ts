@@ -5,7 +5,7 @@
  * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
  */
 
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
@@ -27,7 +27,13 @@ import {
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
+import {
+  type CommandMeta,
+  loadState,
+  metaForStep,
+  toNewEvent,
+  tryAppend,
+} from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EffectiveProfile, profileFor } from './effective-profile.ts';
 import { generateKey, joinDrafts } from './generate-key.ts';
@@ -80,7 +86,7 @@ export async function enrolPerson(
     const enrolled = personDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
     // The same request may recur at the next renewal, and its events then need different ids.
-    const batchMeta = stepOf(meta, version);
+    const batchMeta = metaForStep(meta, version);
     const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
     created ??= await certifyPerson(
@@ -111,10 +117,10 @@ async function draftsFor(
   enrolled: readonly PersonEvent[],
   address: string,
   meta: CommandMeta,
-): Promise<Draft[]> {
+): Promise<NewEvent[]> {
   const assigned: PersonEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
   const events = [...enrolled, assigned];
-  const drafts = events.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i));
+  const drafts = events.map((event, i) => toNewEvent(personDecider, personStream(address), event, meta, i));
   drafts.push(...created.drafts(drafts.length));
   const old = person.status === 'enrolled' && person.smime;
   const oldKeys = new Set(old ? keysOf(old).map(({ keyId }) => keyId) : []);
@@ -127,13 +133,18 @@ async function draftsFor(
  * Retires a replaced key, which is kept to decrypt old mail. An imported key is not retired: it serves as long as its
  * certificate does.
  */
-async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, index: number): Promise<Draft[]> {
+async function retirement(
+  ports: CaPorts,
+  keyId: string,
+  meta: CommandMeta,
+  index: number,
+): Promise<NewEvent[]> {
   const key = await loadState(ports.ledger, keyRecordDecider, keyStream(keyId));
   if (key.status !== 'absent' && isImported(key.facts)) return [];
   const decision = keyRecordDecider.decide({ type: 'RetireKey', at: meta.atMs }, key);
   if (decision.kind === 'refused') return []; // Revoked already.
   return decision.events.map((event, i) =>
-    draftOf(keyRecordDecider, keyStream(keyId), event, meta, index + i),
+    toNewEvent(keyRecordDecider, keyStream(keyId), event, meta, index + i),
   );
 }
 
@@ -142,7 +153,7 @@ async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, inde
 export interface CertifiedPerson {
   readonly smime: SmimeKeys;
   /** The events, numbered from the given index. */
-  drafts(from: number): Draft[];
+  drafts(from: number): NewEvent[];
 }
 
 export interface PersonToCertify {
@@ -215,7 +226,7 @@ function smimeKeysOf(created: readonly Certified[]): SmimeKeys {
 interface Certified {
   readonly certified: CertifiedKey;
   readonly notAfterMs: number;
-  drafts(from: number): Draft[];
+  drafts(from: number): NewEvent[];
 }
 
 async function certify(
@@ -252,7 +263,7 @@ async function certify(
     notAfterMs: certificate.notAfterMs,
     drafts(from) {
       const created = 'draft' in key ? [key.draft(from)] : [];
-      return [...created, draftOf(certificateDecider, stream, issued, meta, from + created.length)];
+      return [...created, toNewEvent(certificateDecider, stream, issued, meta, from + created.length)];
     },
   };
 }

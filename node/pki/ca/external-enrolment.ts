@@ -26,10 +26,10 @@ import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/m
 import {
   appendWithRetry,
   type CommandMeta,
-  draftOf,
   execute,
   loadState,
-  stepOf,
+  metaForStep,
+  toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
@@ -98,7 +98,7 @@ export async function requestFromIssuer(
   });
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
-    execute(ports.ledger, externalRequestDecider, stream, command, stepOf(meta, 'answer'));
+    execute(ports.ledger, externalRequestDecider, stream, command, metaForStep(meta, 'answer'));
   const refused = async (why: string): Promise<EnrolmentResult> => {
     await submit({ type: 'RefuseExternalRequest', why, at });
     return { kind: 'refused', why };
@@ -161,7 +161,7 @@ async function begin(
     drafts.push(created.key.draft(1));
   }
   const requested = { type: 'ExternallyRequested', ...sent, issuer: url, at: meta.atMs } as const;
-  drafts.unshift(draftOf(externalRequestDecider, stream, requested, stepOf(meta, 'request'), 0));
+  drafts.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
   await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
   return externalRequestDecider.evolve(before, requested) as Waiting;
 }
@@ -189,7 +189,7 @@ async function activateCertificate(ports: IssuerPorts, address: string, meta: Co
   const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
-  await execute(ports.ledger, personDecider, personStream(address), command, stepOf(meta, 'use'));
+  await execute(ports.ledger, personDecider, personStream(address), command, metaForStep(meta, 'use'));
 }
 
 // A certificate from an external issuer that was verified to match the request.
@@ -226,13 +226,13 @@ async function recordIssued(
   { address, keyId }: { readonly address: string; readonly keyId: string },
   requestMeta: CommandMeta,
 ): Promise<void> {
-  const meta = stepOf(requestMeta, 'issued');
+  const meta = metaForStep(requestMeta, 'issued');
   const at = meta.atMs;
   const stream = externalRequestStream(address);
   const { length: version } = await ledger.readStream(stream);
   const { sha256: certificate, notAfterMs: notAfter } = own;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
-  const drafts = [draftOf(externalRequestDecider, stream, completed, meta, 0)];
+  const drafts = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
   await addImportDrafts(ledger, drafts, { own, above, keyId }, meta);
   await appendWithRetry(ledger, drafts, { stream, version });
 }

@@ -4,7 +4,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type KeyFacts,
@@ -22,14 +22,14 @@ import {
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
 export interface KeyToRecord {
   readonly keyId: string;
   readonly publicKey: Uint8Array;
   /** The event, at position `index` of the request's batch. Its stream is new, so it needs no expected version. */
-  draft(index: number): Draft;
+  draft(index: number): NewEvent;
 }
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
@@ -69,13 +69,13 @@ export async function generateKey(
     keyId,
     publicKey,
     draft: (index) =>
-      draftOf(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
+      toNewEvent(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
   };
 }
 
 /** The events of several new keys and certificates, numbered consecutively from `from` within the request's batch. */
-export function joinDrafts(items: readonly { drafts(from: number): Draft[] }[], from = 0): Draft[] {
-  const drafts: Draft[] = [];
+export function joinDrafts(items: readonly { drafts(from: number): NewEvent[] }[], from = 0): NewEvent[] {
+  const drafts: NewEvent[] = [];
   for (const item of items) drafts.push(...item.drafts(from + drafts.length));
   return drafts;
 }

@@ -6,7 +6,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -29,7 +29,13 @@ import {
   keyWithSubkey,
   withExtendedExpiry,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
-import { type CommandMeta, draftOf, errorCode, loadState, tryAppend } from '#node/storage/ledger/execute.ts';
+import {
+  type CommandMeta,
+  errorCode,
+  loadState,
+  toNewEvent,
+  tryAppend,
+} from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 
 const RENEW_BEFORE_MS = 30 * DAY_MS; // Recipients get the next key while the old one still works.
@@ -108,8 +114,8 @@ export async function provisionOpenPgpKey(
     };
     const personEvents = [...enrolled.events, assigned];
     const drafts = [
-      ...personEvents.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i)),
-      draftOf(keyRecordDecider, eventRef.stream, generated, meta, personEvents.length),
+      ...personEvents.map((event, i) => toNewEvent(personDecider, personStream(address), event, meta, i)),
+      toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, personEvents.length),
     ];
     await tryAppend(ports.ledger, drafts, { stream: personStream(address), version: stored.length }, attempt);
     // The next iteration finds this key, or the one that another gateway recorded.
@@ -154,7 +160,7 @@ async function renewal(
   key: KeyFacts,
   records: readonly KeyFacts[],
   meta: CommandMeta,
-): Promise<Draft[]> {
+): Promise<NewEvent[]> {
   const kind = isImported(key) ? 'KeyImported' : 'KeyGenerated';
   const renewed = records.map((facts) => {
     const keyId = randomUUID();
@@ -164,7 +170,7 @@ async function renewal(
   const destinations = renewed.map(({ subject, eventRef }) => ({ subject, eventRef }));
   const { subkey, secrets } = await ports.keys.extendOpenPgp({ keyId: key.keyId, destinations });
   const { publicKey, notAfter } = await renewedPublicKey(ports, key, subkey, meta);
-  const drafts: Draft[] = [];
+  const drafts: NewEvent[] = [];
   for (const [i, { facts, keyId, eventRef }] of renewed.entries()) {
     const recorded = {
       ...facts,
@@ -181,14 +187,14 @@ async function renewal(
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
     const stream = eventRef.stream;
     for (const event of decision.events)
-      drafts.push(draftOf(keyRecordDecider, stream, event, meta, drafts.length));
+      drafts.push(toNewEvent(keyRecordDecider, stream, event, meta, drafts.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
     if (assigned) {
       const owner = personStream(assigned.address);
-      drafts.push(draftOf(personDecider, owner, assigned.event, meta, drafts.length));
+      drafts.push(toNewEvent(personDecider, owner, assigned.event, meta, drafts.length));
     }
     const retired = { type: 'KeyRetired', at: meta.atMs } as const;
-    drafts.push(draftOf(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
+    drafts.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
   }
   return drafts;
 }

@@ -19,7 +19,7 @@ import {
   type CommandMeta,
   execute,
   loadState,
-  stepOf,
+  metaForStep,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { profileFor } from './effective-profile.ts';
@@ -69,7 +69,7 @@ export async function makePersonRequest(
   const enrolled = await execute(ports.ledger, personDecider, personStream(address), enrol, meta);
   if (enrolled.kind === 'refused') return enrolled;
   const algorithm = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
-  const keyMeta = stepOf(meta, 'key');
+  const keyMeta = metaForStep(meta, 'key');
   const key = await generateKey(ports, algorithm, { kind: 'person', address }, 'both', keyMeta);
   const request = await writeCertificateRequest(
     {

@@ -12,7 +12,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -117,7 +117,7 @@ async function issueCertificate(
   replaceFile(
     certificatePath(folder),
     all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
-    SHOWN_MODE,
+    WORLD_READABLE_MODE,
   );
   return true;
 }

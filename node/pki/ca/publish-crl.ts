@@ -10,7 +10,13 @@ import {
   nextCrlNumber,
 } from '#domain/pki/certificates/authority.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { type CommandMeta, draftOf, errorCode, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
+import {
+  type CommandMeta,
+  errorCode,
+  metaForStep,
+  toNewEvent,
+  tryAppend,
+} from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts';
 
@@ -71,8 +77,8 @@ export async function ensureCrl(
         ? { der: toBase64Url(der) }
         : { signature: toBase64Url(signature), revokedCount: countRevoked(own.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
-    const numbered = stepOf(meta, `crl|${authorityId}|${number}`);
-    const draft = draftOf(authorityDecider, stream, { type: 'CrlIssued', ...issued }, numbered, 0);
+    const numbered = metaForStep(meta, `crl|${authorityId}|${number}`);
+    const draft = toNewEvent(authorityDecider, stream, { type: 'CrlIssued', ...issued }, numbered, 0);
     if (await tryAppend(ports.ledger, [draft], { stream, version: own.version }, attempt)) return true;
   }
 }

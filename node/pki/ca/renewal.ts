@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type CommandMeta, errorCode, isLogUnavailable, stepOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, errorCode, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
@@ -37,7 +37,7 @@ export async function renewOpenPgpKeys(
     const key = models.ownKeys.get(openPgp.keyId);
     if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
     try {
-      if (await renewOpenPgpKey(ports, [openPgp.keyId], stepOf(meta, address))) renewed += 1;
+      if (await renewOpenPgpKey(ports, [openPgp.keyId], metaForStep(meta, address))) renewed += 1;
     } catch (error) {
       if (isLogUnavailable(error)) throw error; // This affects every key.
       onFailure(address, (error as Error).message);

@@ -15,9 +15,9 @@ import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import {
   appendWithRetry,
   type CommandMeta,
-  draftOf,
   loadState,
-  stepOf,
+  metaForStep,
+  toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import { makeRoot, subordinate } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
@@ -55,7 +55,7 @@ export async function replaceRoot(
   ): Promise<void> {
     const decision = decider.decide(command, await loadState(ledger, decider, stream));
     for (const event of decision.kind === 'accepted' ? decision.events : [])
-      drafts.push(draftOf(decider, stream, event, meta, drafts.length));
+      drafts.push(toNewEvent(decider, stream, event, meta, drafts.length));
   }
 
   const old = await readAuthority(ports);
@@ -68,5 +68,5 @@ export async function replaceRoot(
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
   await appendWithRetry(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
-  await ensureCrls(ports, stepOf(meta, 'lists'));
+  await ensureCrls(ports, metaForStep(meta, 'lists'));
 }

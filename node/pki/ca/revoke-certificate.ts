@@ -9,7 +9,7 @@ import {
   certificateStream,
   type RevocationReason,
 } from '#domain/pki/certificates/certificate.ts';
-import { type CommandMeta, draftOf, tryAppend } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, toNewEvent, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { readAuthority } from './own-authority.ts';
@@ -35,7 +35,7 @@ export async function revokeCertificate(
     );
     if (decision.kind === 'refused') return decision;
     if (decision.events.length === 0 || certificate.status === 'absent') return { kind: 'done' };
-    const drafts = decision.events.map((event, i) => draftOf(certificateDecider, stream, event, meta, i));
+    const drafts = decision.events.map((event, i) => toNewEvent(certificateDecider, stream, event, meta, i));
     let expect = { stream, version: stored.length };
     const { authorityId } = certificate;
     const own = authorityId === null ? null : await readAuthority(ports, authorityId);
@@ -47,7 +47,7 @@ export async function revokeCertificate(
       const events = listed.kind === 'accepted' ? listed.events : [];
       const authority = authorityStream(own.facts.authorityId);
       drafts.push(
-        ...events.map((event, i) => draftOf(authorityDecider, authority, event, meta, drafts.length + i)),
+        ...events.map((event, i) => toNewEvent(authorityDecider, authority, event, meta, drafts.length + i)),
       );
       expect = { stream: authority, version: own.version };
     }
@@ -88,9 +88,9 @@ async function revokeBatch(
     const listed = own && authorityDecider.decide({ type: 'RevokeSerials', serials, reason, at }, own.state);
     const events = listed?.kind === 'accepted' ? listed.events : [];
     const drafts = [
-      ...events.map((event, i) => draftOf(authorityDecider, stream, event, meta, i)),
+      ...events.map((event, i) => toNewEvent(authorityDecider, stream, event, meta, i)),
       ...certificates.map(({ facts }, i) =>
-        draftOf(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
+        toNewEvent(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
       ),
     ];
     if (await tryAppend(ports.ledger, drafts, { stream, version: own?.version ?? 0 }, attempt)) return;

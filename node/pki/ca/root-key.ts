@@ -8,7 +8,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { type CommandMeta, execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuing } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
@@ -60,10 +60,10 @@ export async function removeRootKey(
     const { state } = await readIssuing(ports);
     for (const purpose of ['people', 'servers'] as const) {
       if (state[purpose] === ROOT_AUTHORITY_ID)
-        await createIssuing(ports, settings, purpose, stepOf(meta, purpose));
+        await createIssuing(ports, settings, purpose, metaForStep(meta, purpose));
     }
     await ensureCrls(ports, meta);
-    await ensureCrl(ports, ROOT_AUTHORITY_ID, stepOf(meta, 'long'), true);
+    await ensureCrl(ports, ROOT_AUTHORITY_ID, metaForStep(meta, 'long'), true);
     const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
     await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   }
@@ -87,7 +87,7 @@ export async function lendRootKey(
   // Record first, so that the key is never available without a record.
   await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LOAN_MS });
-  await ensureCrls(ports, stepOf(meta, 'lists'));
+  await ensureCrls(ports, metaForStep(meta, 'lists'));
   return { kind: 'done', value: until };
 }
 

@@ -17,7 +17,7 @@ import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts'
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
-import { appendWithRetry, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import { ensureAuthority, nameBelow } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
@@ -30,7 +30,7 @@ export async function requestAuthority(
   settings: CaSettings,
   meta: CommandMeta,
 ): Promise<AuthorityRequest> {
-  const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
+  const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
   const { state, version } = await readIssuing(ports);
   const number = nextAuthorityNumber(state, 'people');
   const authorityId = `people-${number}`;
@@ -47,7 +47,7 @@ export async function requestAuthority(
   );
   const facts = { authorityId, keyId, request: toBase64Url(request) };
   const requested = { type: 'AuthorityRequested', ...facts, at: meta.atMs } as const;
-  const drafts = [draftOf(issuingDecider, ISSUING_STREAM, requested, meta, 0), draft(1)];
+  const drafts = [toNewEvent(issuingDecider, ISSUING_STREAM, requested, meta, 0), draft(1)];
   await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return facts;
 }
@@ -95,8 +95,8 @@ export async function installAuthority(
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
   const created = { type: 'AuthorityCreated', ...facts, at } as const;
   const drafts = [
-    draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
-    draftOf(authorityDecider, authorityStream(authorityId), created, meta, 1),
+    toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
+    toNewEvent(authorityDecider, authorityStream(authorityId), created, meta, 1),
   ];
   await addImportDrafts(ports.ledger, drafts, { own, above, keyId }, meta);
   await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });

@@ -9,7 +9,7 @@
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { FILE_MODE, FOLDER_MODE, WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -41,7 +41,7 @@ function makeKey(folder: string): void {
   replaceFile(
     publicKeyPath(folder),
     publicKey.export({ type: 'spki', format: 'pem' }).toString(),
-    SHOWN_MODE,
+    WORLD_READABLE_MODE,
   );
 }
 

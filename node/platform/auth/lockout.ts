@@ -64,8 +64,9 @@ export function createLockout(): Lockout {
         const entry = current(key, nowMs);
         entry.failures += 1;
         entry.lastMs = nowMs;
-        const beyond = entry.failures - FREE_FAILURES;
-        if (beyond >= 0) entry.blockedUntilMs = nowMs + Math.min(DELAY_FIRST_MS * 2 ** beyond, maxMs);
+        const excessFailures = entry.failures - FREE_FAILURES;
+        if (excessFailures >= 0)
+          entry.blockedUntilMs = nowMs + Math.min(DELAY_FIRST_MS * 2 ** excessFailures, maxMs);
         entries.delete(key);
         entries.set(key, entry);
       }

@@ -5,7 +5,7 @@ const SECRET_BYTES = 20; // RFC 4226 §4 recommends the length of the digest.
 const DIGITS = 6;
 const STEP_MS = 30_000;
 /** One step back for network delay (RFC 6238 §5.2), and one ahead for a phone whose clock runs fast. */
-const STEPS_AROUND = [0, -1, 1] as const;
+const STEP_WINDOW = [0, -1, 1] as const;
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'; // RFC 4648 §6
 
 /** Returns Base32, which apps accept as typed input. */
@@ -33,17 +33,17 @@ export function totpCode(secret: string, step: number): string {
   return String(number % 10 ** DIGITS).padStart(DIGITS, '0');
 }
 
-export const isTotpShaped = (typed: string): boolean => typed.replace(/\s/g, '').length === DIGITS;
+export const isTotpShaped = (input: string): boolean => input.replace(/\s/g, '').length === DIGITS;
 
 /**
  * Returns the step that the code belongs to, or null. Only steps after `usedStep` count, so each code works once (RFC
  * 6238 §5.2).
  */
-export function totpStepOf(secret: string, typed: string, usedStep: number, nowMs: number): number | null {
-  const code = Buffer.from(typed.replace(/\s/g, ''));
+export function totpStepOf(secret: string, input: string, usedStep: number, nowMs: number): number | null {
+  const code = Buffer.from(input.replace(/\s/g, ''));
   if (code.length !== DIGITS) return null;
   const now = Math.floor(nowMs / STEP_MS);
-  const found = STEPS_AROUND.map((around) => now + around).find(
+  const found = STEP_WINDOW.map((offset) => now + offset).find(
     (step) => step > usedStep && timingSafeEqual(Buffer.from(totpCode(secret, step)), code),
   );
   return found ?? null;

@@ -10,25 +10,25 @@ export interface EntryChange {
   readonly value: unknown;
 }
 
-type Plain = Record<string, unknown>;
+type PlainObject = Record<string, unknown>;
 
-const isPlain = (value: unknown): value is Plain =>
+const isPlainObject = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function withEntry(whole: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
   if (key === undefined) return value;
-  if (value === undefined && !(isPlain(whole) && Object.hasOwn(whole, key))) return whole;
-  const parts = isPlain(whole) ? whole : {};
+  if (value === undefined && !(isPlainObject(whole) && Object.hasOwn(whole, key))) return whole;
+  const parts = isPlainObject(whole) ? whole : {};
   const inner = withEntry(Object.hasOwn(parts, key) ? parts[key] : undefined, rest, value);
   return Object.fromEntries(Object.entries({ ...parts, [key]: inner }).filter(([, v]) => v !== undefined));
 }
 
 /** Returns a node for `value` that reuses as much of `node` as possible, because comments are attached to nodes. */
 function updateNode(document: Document, node: unknown, value: unknown): unknown {
-  const hasValue = (item: unknown, what: unknown): boolean =>
-    isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), what);
+  const hasValue = (item: unknown, expected: unknown): boolean =>
+    isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), expected);
   if (hasValue(node, value)) return node;
-  if (isMap(node) && isPlain(value)) {
+  if (isMap(node) && isPlainObject(value)) {
     node.items = node.items.filter(({ key }) => Object.hasOwn(value, String(key)));
     for (const [key, part] of Object.entries(value)) {
       const pair = node.items.find((item) => String(item.key) === key);
@@ -39,11 +39,13 @@ function updateNode(document: Document, node: unknown, value: unknown): unknown 
   }
   if (isSeq(node) && Array.isArray(value)) {
     // A moved item keeps its own comment; a changed item keeps the comment at its position.
-    const free = new Set(node.items);
-    const kept = value.map((row) => [...free].find((item) => hasValue(item, row) && free.delete(item)));
+    const unusedItems = new Set(node.items);
+    const reused = value.map((row) =>
+      [...unusedItems].find((item) => hasValue(item, row) && unusedItems.delete(item)),
+    );
     const before = node.items;
     node.items = value.map(
-      (row, i) => kept[i] ?? updateNode(document, free.has(before[i]) ? before[i] : undefined, row),
+      (row, i) => reused[i] ?? updateNode(document, unusedItems.has(before[i]) ? before[i] : undefined, row),
     );
     return node;
   }
@@ -56,13 +58,13 @@ function updateNode(document: Document, node: unknown, value: unknown): unknown 
 /** `text` must be valid YAML. Returns null if an anchor would spread the change to other entries or lose its aliases. */
 export function changedYaml(text: string, changes: readonly EntryChange[]): string | null {
   const document: Document = parseDocument(yamlSource(text));
-  const wanted: unknown = JSON.parse(
+  const expected: unknown = JSON.parse(
     JSON.stringify(changes.reduce((whole, c) => withEntry(whole, c.path, c.value), document.toJS() ?? {})),
   );
   try {
-    document.contents = updateNode(document, document.contents, wanted) as Document['contents'];
+    document.contents = updateNode(document, document.contents, expected) as Document['contents'];
     const changed = document.toString({ lineWidth: 0, flowCollectionPadding: /[[{] /.test(text) });
-    return isDeepStrictEqual(parseDocument(changed).toJS(), wanted) ? changed : null;
+    return isDeepStrictEqual(parseDocument(changed).toJS(), expected) ? changed : null;
   } catch (error) {
     if (/alias/i.test((error as Error).message)) return null;
     throw error;

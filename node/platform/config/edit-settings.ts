@@ -36,17 +36,17 @@ export interface SettingsDraft {
   readonly settings: Settings;
 }
 
-type Running = Pick<Settings, 'file' | 'data'>;
+type RunningSettings = Pick<Settings, 'file' | 'data'>;
 
 /** The file's path, or the path where the next start will look for it. */
-export const settingsFileOf = ({ file }: Running): string => file ?? resolve(SETTINGS_FILE);
+export const settingsFileOf = ({ file }: RunningSettings): string => file ?? resolve(SETTINGS_FILE);
 
 /** The file's text or, if there is no file, an equivalent of the defaults. */
-export function settingsText(running: Running): string {
+export function settingsText(running: RunningSettings): string {
   const file = settingsFileOf(running);
   if (!existsSync(file)) {
-    const inside = relative(dirname(file), running.data);
-    const data = JSON.stringify(inside.startsWith('..') ? running.data : inside || '.');
+    const relativeData = relative(dirname(file), running.data);
+    const data = JSON.stringify(relativeData.startsWith('..') ? running.data : relativeData || '.');
     return `# Settings of this machine. All keys: docs/reference/configuration.md\n\ndata: ${data}\ntryOut: true\n`;
   }
   const written = readSettingsText(file, file);
@@ -60,7 +60,7 @@ export function settingsText(running: Running): string {
  * Applies the changes to the file on disk, which may be newer than `running`, without writing it. Also rejects new
  * entries that would have no effect, and implausible numbers.
  */
-export function draftSettings(running: Running, changes: readonly EntryChange[]): SettingsDraft {
+export function draftSettings(running: RunningSettings, changes: readonly EntryChange[]): SettingsDraft {
   const file = settingsFileOf(running);
   const read = (text: string): Settings =>
     settingsOfText({ text, lossIn: () => null }, file, basename(file), running.data);
@@ -83,7 +83,7 @@ const realFile = (file: string): string => (existsSync(file) ? realpathSync(file
 const previousOf = (file: string): string => `${realFile(file)}.before`;
 
 /** False if the administrator has made the file or its folder read-only. */
-export function canWriteSettings(running: Running): boolean {
+export function canWriteSettings(running: RunningSettings): boolean {
   const file = realFile(settingsFileOf(running));
   try {
     for (const path of [dirname(file), file].filter(existsSync)) accessSync(path, constants.W_OK);
@@ -127,7 +127,7 @@ export function writeSettings({ file, before, after, settings }: SettingsDraft):
 }
 
 /** Restores the version from before the last `writeSettings`. Returns false if there is none. */
-export function restorePreviousSettings(running: Running): boolean {
+export function restorePreviousSettings(running: RunningSettings): boolean {
   const file = settingsFileOf(running);
   if (!existsSync(previousOf(file))) return false;
   replace(realFile(file), readFileSync(previousOf(file)), modeOf(file));

@@ -10,20 +10,21 @@ type Route = Settings['send']['routes'][number];
 type Path = readonly (string | number)[];
 type Report = (path: Path, problem: string) => void;
 
-const FORMS = 'write example.org, .example.org for its subdomains, an address, or "*" for all others';
+const DOMAIN_SYNTAX_HINT =
+  'write example.org, .example.org for its subdomains, an address, or "*" for all others';
 const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
 
 /** `written` returns the file's raw value at a path. */
 export function withoutIgnored(
   settings: Settings,
-  written: (path: Path) => unknown,
+  rawValueAt: (path: Path) => unknown,
   report: Report,
 ): Settings {
   const { send, web, portal, publish, fetch } = settings;
   const usable = (path: Path, list: readonly string[], isValid: (text: string) => boolean): string[] =>
     list.filter((text) => {
       if (isValid(text)) return true;
-      const items = written(path);
+      const items = rawValueAt(path);
       const at = Array.isArray(items) ? items.findIndex((item) => String(item).includes(text)) : -1;
       report(at < 0 ? path : [...path, at], `'${text}' ${RANGE}`);
       return false;
@@ -32,15 +33,19 @@ export function withoutIgnored(
     ...settings,
     send: {
       ...send,
-      routes: send.routes.flatMap((row, i) => {
+      routes: send.routes.flatMap((route, i) => {
         const path = ['send', 'routes', i];
-        const hasPort = written([...path, 'port']) !== undefined;
-        return rowsOf(withOthers(withHost(row, hasPort, path, report), path, report), path, report);
+        const hasPort = rawValueAt([...path, 'port']) !== undefined;
+        return expandRoute(
+          withValidFallbackHosts(withParsedHost(route, hasPort, path, report), path, report),
+          path,
+          report,
+        );
       }),
     },
     web: { ...web, trustedProxies: usable(['web', 'trustedProxies'], web.trustedProxies, isProxyRange) },
     portal: portal && {
-      ...withBothFiles(portal, report),
+      ...withCompleteTlsFiles(portal, report),
       trustedProxies: usable(['portal', 'trustedProxies'], portal.trustedProxies, isProxyRange),
     },
     publish: publish && {
@@ -52,45 +57,46 @@ export function withoutIgnored(
 }
 
 /** `domain: a.example, b.example` expands to two routes. */
-function rowsOf(row: Route, path: Path, report: Report): Route[] {
-  const domains = writtenAddresses(row.domain);
-  if (domains.length === 0) report([...path, 'domain'], `names no domain: ${FORMS}`);
+function expandRoute(route: Route, path: Path, report: Report): Route[] {
+  const domains = writtenAddresses(route.domain);
+  if (domains.length === 0) report([...path, 'domain'], `names no domain: ${DOMAIN_SYNTAX_HINT}`);
   return domains.flatMap((text) => {
     const domain = routeDomain(text);
-    if (domain === null) report([...path, 'domain'], `'${text}' can never match: ${FORMS}`);
-    return [{ ...row, domain: domain ?? text }];
+    if (domain === null) report([...path, 'domain'], `'${text}' can never match: ${DOMAIN_SYNTAX_HINT}`);
+    return [{ ...route, domain: domain ?? text }];
   });
 }
 
 /** A route with an invalid host is kept. Without it, mail would take another route, possibly unencrypted. */
-function withHost(row: Route, hasPort: boolean, path: Path, report: Report): Route {
-  const read = parseNextHop(row.host);
-  if (read !== null && (read.port === null || read.port === row.port || !hasPort))
-    return { ...row, host: read.host, port: read.port ?? row.port };
+function withParsedHost(route: Route, hasPort: boolean, path: Path, report: Report): Route {
+  const parsed = parseNextHop(route.host);
+  if (parsed !== null && (parsed.port === null || parsed.port === route.port || !hasPort))
+    return { ...route, host: parsed.host, port: parsed.port ?? route.port };
   const problem =
-    read === null ? 'is not a host name or address' : `has a different port from \`port\`, ${row.port}`;
-  report([...path, 'host'], `'${row.host}' ${problem}: mail for this route stays in the queue`);
-  return row;
+    parsed === null ? 'is not a host name or address' : `has a different port from \`port\`, ${route.port}`;
+  report([...path, 'host'], `'${route.host}' ${problem}: mail for this route stays in the queue`);
+  return route;
 }
 
 /** Drops invalid fallback hosts, since the others still work. */
-function withOthers(row: Route, path: Path, report: Report): Route {
-  if (row.otherHosts === undefined) return row;
-  const otherHosts = row.otherHosts.filter((host, i) => {
+function withValidFallbackHosts(route: Route, path: Path, report: Report): Route {
+  if (route.otherHosts === undefined) return route;
+  const otherHosts = route.otherHosts.filter((host, i) => {
     if (parseNextHop(host) !== null) return true;
     report([...path, 'otherHosts', i], `'${host}' is not a host name or address`);
     return false;
   });
-  return { ...row, otherHosts };
+  return { ...route, otherHosts };
 }
 
-function withBothFiles(
+function withCompleteTlsFiles(
   portal: NonNullable<Settings['portal']>,
   report: Report,
 ): NonNullable<Settings['portal']> {
   const { tlsCertificate, tlsKey, ...plain } = portal;
   if ((tlsCertificate === undefined) === (tlsKey === undefined)) return portal;
-  const [there, missing] = tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
-  report(['portal', there], `needs ${missing} as well: the portal is using plain HTTP`);
+  const [configured, missing] =
+    tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
+  report(['portal', configured], `needs ${missing} as well: the portal is using plain HTTP`);
   return plain;
 }

@@ -1,2 +1,2 @@
 /** The default and maximum retention of traces and decisions: a year, plus a month for the audit. */
-export const KEPT_DAYS_MAX = 400;
+export const RETENTION_DAYS_MAX = 400;

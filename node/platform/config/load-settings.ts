@@ -8,14 +8,14 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { withoutIgnored } from './ignored-entries.ts';
-import { openToUntrusted } from './never-inside.ts';
+import { findOpenRelay } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
-import { withFilesFrom } from './settings-files.ts';
+import { withAbsolutePaths } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
-import { readWrittenText } from './written-text.ts';
+import { readConfigText } from './written-text.ts';
 
 /** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
 function withDemoRoute(settings: Settings): Settings {
@@ -32,10 +32,10 @@ function parseSettings(text: string, name: string): Settings {
     );
   const parsed = settingsSchema.safeParse(yaml.value ?? {});
   if (parsed.success) {
-    const open = openToUntrusted(parsed.data);
-    if (open) {
-      const path = ['receive', 'listeners', open.index, 'peers'];
-      throw new SettingsError(`${name}:${yaml.lineOf(path)}: ${path.join('.')}: ${open.problem}`);
+    const openRelay = findOpenRelay(parsed.data);
+    if (openRelay) {
+      const path = ['receive', 'listeners', openRelay.index, 'peers'];
+      throw new SettingsError(`${name}:${yaml.lineOf(path)}: ${path.join('.')}: ${openRelay.problem}`);
     }
     const ignored: IgnoredSetting[] = [];
     const settings = withoutIgnored(
@@ -78,27 +78,27 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
 
 /** Parses the text as if it were the file at `path`. */
 export function settingsOfText(
-  { text, lossIn }: ReturnType<typeof readWrittenText>,
+  { text, lossIn }: ReturnType<typeof readConfigText>,
   path: string,
   name: string,
   dataDir: string | undefined,
 ): Settings {
   const read = parseSettings(text, name);
   const { ignored = [] } = read;
-  const settings = withFilesFrom(join(path, '..'), settingsSchema, read);
-  const loss = lossIn(read);
+  const settings = withAbsolutePaths(join(path, '..'), settingsSchema, read);
+  const encodingProblem = lossIn(read);
   const whole = {
     ...settings,
-    ignored: loss === null ? ignored : [...ignored, loss],
+    ignored: encodingProblem === null ? ignored : [...ignored, encodingProblem],
     file: path,
     data: dataDir ? resolve(dataDir) : resolve(path, '..', read.data),
   };
   return settings.tryOut ? withDemoRoute(whole) : whole;
 }
 
-export function readSettingsText(path: string, name: string): ReturnType<typeof readWrittenText> {
+export function readSettingsText(path: string, name: string): ReturnType<typeof readConfigText> {
   try {
-    return readWrittenText(path, name);
+    return readConfigText(path, name);
   } catch (error) {
     if (error instanceof TextFileError) throw new SettingsError(error.message);
     throw error;

@@ -11,7 +11,7 @@ import { isLoopback } from './written-settings.ts';
 export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';
 
 /** Returns the first listener that treats one of them as inside, with an error message, or null. */
-export function openToUntrusted({ receive }: Settings): { index: number; problem: string } | null {
+export function findOpenRelay({ receive }: Settings): { index: number; problem: string } | null {
   const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((one) => one !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {
     if (zone !== 'inside' || isLoopback(address)) continue;

@@ -48,14 +48,16 @@ const TIMER_KEY = /(?:Timeout|Every)Ms$/;
 const TIMER_MS_MAX = 12 * 86_400_000;
 
 /** Text copied from a web page has no-break spaces in the indentation and after colons, which YAML treats as letters. */
-const HARD_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
-const HARD_BEHIND_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
+const NBSP_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
+const NBSP_AFTER_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
 
 /** Normalises line breaks and no-break spaces. */
 export function yamlSource(text: string): string {
   // YAML 1.2 §5.4: a lone carriage return also ends a line.
-  const lined = text.replace(/\r\n?/g, '\n');
-  return lined.replace(HARD_INDENT, (spaces) => ' '.repeat(spaces.length)).replace(HARD_BEHIND_COLON, ' ');
+  const normalised = text.replace(/\r\n?/g, '\n');
+  return normalised
+    .replace(NBSP_INDENT, (spaces) => ' '.repeat(spaces.length))
+    .replace(NBSP_AFTER_COLON, ' ');
 }
 
 export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
@@ -66,17 +68,17 @@ export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
   if (document.errors.length > 0) {
     const found = document.errors.map((error) => {
       const line = lineAt(error.pos[0]);
-      const [here = '', below = ''] = source.split('\n').slice(line - 1, line + 1);
-      return { line, message: /^ *\t/.test(below) ? NO_TABS_BELOW : causeOf(error, here) };
+      const [currentLine = '', nextLine = ''] = source.split('\n').slice(line - 1, line + 1);
+      return { line, message: /^ *\t/.test(nextLine) ? TAB_ON_NEXT_LINE : causeOf(error, currentLine) };
     });
     // One mistake often causes several errors on its line. The first is the most accurate.
     return { problems: found.filter((p, i) => found.findIndex((first) => first.line === p.line) === i) };
   }
-  const stars = withoutAnchor(document).map((alias) => ({
+  const unresolvedAliases = withoutAnchor(document).map((alias) => ({
     line: lineAt(alias.range?.[0] ?? 0),
-    message: QUOTES_FOR(`*${alias.source}`),
+    message: quotingAdvice(`*${alias.source}`),
   }));
-  if (stars.length > 0) return { problems: stars };
+  if (unresolvedAliases.length > 0) return { problems: unresolvedAliases };
   const { ambiguous, implausible } = readNumbers(document, lineAt, options);
   if (ambiguous.length > 0 && !options.isLenient) return { problems: ambiguous };
   try {
@@ -118,8 +120,8 @@ function readNumbers(
   return found;
 }
 
-const NO_TABS_BELOW = 'the line below begins with a tab: use spaces';
-const QUOTES_FOR = (value: string): string =>
+const TAB_ON_NEXT_LINE = 'the line below begins with a tab: use spaces';
+const quotingAdvice = (value: string): string =>
   `a value that begins with ${value[0]} must be quoted: "${value}"`;
 
 /** The library's errors name the grammar rule that was broken. These name the mistake. */
@@ -127,9 +129,9 @@ function causeOf({ code, message }: YAMLParseError, line: string): string {
   const value = /:\s+([^\s,\]}]+)/.exec(line)?.[1] ?? line.trim().replace(/^-\s+/, '');
   switch (code) {
     case 'BAD_ALIAS':
-      return QUOTES_FOR('*');
+      return quotingAdvice('*');
     case 'BAD_SCALAR_START':
-      return QUOTES_FOR(/[@`%][^\s,\]}]*/.exec(line)?.[0] ?? value);
+      return quotingAdvice(/[@`%][^\s,\]}]*/.exec(line)?.[0] ?? value);
     case 'TAB_AS_INDENT':
       return 'a tab cannot indent a line: use spaces';
     case 'DUPLICATE_KEY':

@@ -7,7 +7,7 @@ import { filePath, portalFilePath, programPath } from './setting-schemas.ts';
 type Schema = z.core.$ZodTypes;
 
 /** Makes every path in `value`, the output of `schema`, absolute. */
-export function withFilesFrom<T>(folder: string, schema: z.ZodType<T>, value: T): T {
+export function withAbsolutePaths<T>(folder: string, schema: z.ZodType<T>, value: T): T {
   return mapPaths(schema as unknown as Schema, value, [], ({ path }, kind) => {
     if (kind === filePath) return resolve(folder, path);
     // A name without a slash is looked up in PATH.
@@ -57,9 +57,11 @@ function mapPaths(
 
 /** For compatibility, falls back to the working directory if the file exists only there. */
 function resolveWithFallback(folder: string, path: string): string {
-  const beside = resolve(folder, path);
-  const here = resolve(path);
-  return here !== beside && !exists(beside) && exists(here) ? here : beside;
+  const inSettingsFolder = resolve(folder, path);
+  const inWorkingDirectory = resolve(path);
+  return inWorkingDirectory !== inSettingsFolder && !exists(inSettingsFolder) && exists(inWorkingDirectory)
+    ? inWorkingDirectory
+    : inSettingsFolder;
 }
 
 /** A sandboxed process may not even stat other files. It has permission for the paths that the supervisor resolved. */

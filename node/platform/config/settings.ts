@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
-import { KEPT_DAYS_MAX } from './kept-days.ts';
+import { RETENTION_DAYS_MAX } from './kept-days.ts';
 import { alertSettings, logSettings } from './monitoring-settings.ts';
 import { proxySettings } from './proxy-settings.ts';
 import { sendSettings } from './send-settings.ts';
@@ -124,9 +124,9 @@ export const settingsSchema = z.strictObject({
       /** Removes internal host names from the Received fields of outgoing mail. */
       hideInternalHosts: z.boolean().default(false),
       /** How long decisions are kept for replay and for testing draft rules. 0 disables the records. */
-      decisionsKeptDays: z.number().int().min(0).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
+      decisionsKeptDays: z.number().int().min(0).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
       /** How long message traces are kept. */
-      tracesKeptDays: z.number().int().min(1).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
+      tracesKeptDays: z.number().int().min(1).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
     })
     .prefault({}),
   send: sendSettings,

@@ -2,7 +2,7 @@
 import { bracketed } from './bracketed.ts';
 import { readYaml } from './read-yaml.ts';
 import type { Settings } from './settings.ts';
-import { readWrittenText } from './written-text.ts';
+import { readConfigText } from './written-text.ts';
 
 type Path = readonly (string | number)[];
 type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };
@@ -11,7 +11,7 @@ type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };
 export function settingLocation({ file }: Settings, path: Path): string {
   const name = path.join('.');
   try {
-    const yaml = file === undefined ? null : readYaml(readWrittenText(file).text, { isLenient: true });
+    const yaml = file === undefined ? null : readYaml(readConfigText(file).text, { isLenient: true });
     return yaml && 'lineOf' in yaml ? `${file}:${yaml.lineOf(path)}: ${name}` : name;
   } catch {
     return name; // The file has changed since start-up.

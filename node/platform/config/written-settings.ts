@@ -6,13 +6,13 @@ import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/addre
  * Normalises a route's domain: `@Example.org` → `example.org`, `*.example.net` → `.example.net`. Also accepts an
  * address, or a pattern containing `*`. Returns null if it can never match.
  */
-export function routeDomain(written: string): string | null {
-  if (written === '*' || written === '*@*') return '*';
-  const [, below, rest = ''] = /^(?:\*?@)?(\*?\.)?(.*)$/.exec(written) ?? [];
-  const dot = below === undefined ? '' : '.';
+export function routeDomain(input: string): string | null {
+  if (input === '*' || input === '*@*') return '*';
+  const [, subdomainPrefix, rest = ''] = /^(?:\*?@)?(\*?\.)?(.*)$/.exec(input) ?? [];
+  const dot = subdomainPrefix === undefined ? '' : '.';
   if (rest.includes('@')) {
-    const mailbox = parseMailbox(written);
-    return mailbox.ok && !written.includes('*') ? addressKey(mailbox.address.text) : null;
+    const mailbox = parseMailbox(input);
+    return mailbox.ok && !input.includes('*') ? addressKey(mailbox.address.text) : null;
   }
   if (!rest.includes('*')) {
     const domain = canonicalDomain(rest);
@@ -64,8 +64,8 @@ export interface HostAndPort {
 }
 
 /** Parses `relay.example:2525`, `[192.0.2.1]:25` or `smtp://relay.example`. Returns null if there is no host name or address. */
-export function parseHost(written: string): HostAndPort | null {
-  const text = written.trim();
+export function parseHost(input: string): HostAndPort | null {
+  const text = input.trim();
   if (isIP(text) !== 0) return { host: text, port: null };
   // `smtp:[host]:port` is the syntax of Postfix's transport table.
   const parts =
@@ -79,10 +79,10 @@ export function parseHost(written: string): HostAndPort | null {
 }
 
 /** Like `parseHost`, but also accepts `mx:example.net` and `mx:*` for a domain's MX hosts. */
-export function parseNextHop(written: string): HostAndPort | null {
+export function parseNextHop(input: string): HostAndPort | null {
   const [, domain = '', port] =
-    /^mx:(\*|[^\s:/@[\],;*]*[^\s:/@[\],;*\d][^\s:/@[\],;*]*)(?::(\d{1,5}))?$/i.exec(written.trim()) ?? [];
-  if (domain === '') return parseHost(written);
+    /^mx:(\*|[^\s:/@[\],;*]*[^\s:/@[\],;*\d][^\s:/@[\],;*]*)(?::(\d{1,5}))?$/i.exec(input.trim()) ?? [];
+  if (domain === '') return parseHost(input);
   const name = domain === '*' ? domain : canonicalDomain(domain);
   if (name === null || Number(port ?? 25) === 0 || Number(port ?? 25) > 65_535) return null;
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };

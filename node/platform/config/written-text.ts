@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { TextFileError } from './read-text-file.ts';
 
-interface WrittenText {
+interface ConfigText {
   /** Undecodable characters are replaced by U+FFFD. */
   readonly text: string;
   /** If a value parsed from the text contains replaced characters, says where they are and what to do. */
@@ -14,12 +14,15 @@ interface WrittenText {
 }
 
 /** `name` is the file name for error messages. */
-export function readWrittenText(path: string, name: string = path): WrittenText {
+export function readConfigText(path: string, name: string = path): ConfigText {
   const bytes = readFileSync(path);
   const read = decodeText(bytes);
   if (read.kind === 'text') return { text: read.text, lossIn: () => null };
   const text = bytes.toString('utf8');
-  const loss = { place: `${name}:${read.line}`, problem: read.reason };
-  if (text.includes('\0')) throw new TextFileError(`${loss.place}: ${loss.problem}`);
-  return { text, lossIn: (value) => (JSON.stringify(value ?? null).includes('\ufffd') ? loss : null) };
+  const encodingProblem = { place: `${name}:${read.line}`, problem: read.reason };
+  if (text.includes('\0')) throw new TextFileError(`${encodingProblem.place}: ${encodingProblem.problem}`);
+  return {
+    text,
+    lossIn: (value) => (JSON.stringify(value ?? null).includes('\ufffd') ? encodingProblem : null),
+  };
 }

@@ -54,19 +54,19 @@ export class Refused extends Error {}
 
 export type MayConnect = (address: string) => boolean;
 
-export const refuseInside = (host: string, allowed: BlockList | null): void =>
-  refuseUnless(host, (address) => mayConnect(address, allowed));
+export const assertPublicLiteral = (host: string, allowed: BlockList | null): void =>
+  assertAllowedLiteral(host, (address) => mayConnect(address, allowed));
 
 export const guardedLookup = (allowed: BlockList | null): LookupFunction =>
-  lookupAmong((address) => mayConnect(address, allowed));
+  filteredLookup((address) => mayConnect(address, allowed));
 
 /** For IP literals, which bypass the lookup function. */
-export function refuseUnless(host: string, isAllowed: MayConnect): void {
+export function assertAllowedLiteral(host: string, isAllowed: MayConnect): void {
   const address = host.replace(/^\[|\]$/g, '');
   if (isIP(address) && !isAllowed(address)) throw new Refused(`address ${address}`);
 }
 
-export function lookupAmong(isAllowed: MayConnect): LookupFunction {
+export function filteredLookup(isAllowed: MayConnect): LookupFunction {
   return (name, options, done) => {
     lookup(name, { ...options, all: true }, (error, addresses) => {
       if (error) return done(error, '');

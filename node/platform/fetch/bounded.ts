@@ -11,7 +11,7 @@ export class NoResponse extends Error {
   }
 }
 
-export async function bounded<Result>(
+export async function runWithTimeout<Result>(
   timeoutMs: number,
   run: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result | FetchFailure> {

@@ -9,7 +9,7 @@ export async function baseOf(
   server: Server,
   fetch: Pick<FetchPort, 'searchDirectory'>,
 ): Promise<string | FetchFailure> {
-  if (configured !== '' || isCatalogue(server.server)) return configured;
+  if (configured !== '' || isGlobalCatalogue(server.server)) return configured;
   const root = await fetch.searchDirectory({
     ...server,
     base: '',
@@ -25,7 +25,7 @@ export async function baseOf(
 }
 
 /** The domain part of a base DN, or the DN itself if it has none. Groups are often outside the users' subtree. */
-export const domainAbove = (base: string): string => /(?:^|,)\s*(DC=.*)$/i.exec(base)?.[1] ?? base;
+export const domainDnOf = (base: string): string => /(?:^|,)\s*(DC=.*)$/i.exec(base)?.[1] ?? base;
 
 /** Active Directory's global catalogue covers all domains of a forest, so its base is the root. */
-const isCatalogue = (server: string): boolean => /:326[89]$/.test(server);
+const isGlobalCatalogue = (server: string): boolean => /:326[89]$/.test(server);

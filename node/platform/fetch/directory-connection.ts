@@ -7,7 +7,7 @@
 import { type BlockList, connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
-import { guardedLookup, refuseInside } from './address-guard.ts';
+import { assertPublicLiteral, guardedLookup } from './address-guard.ts';
 import { NoResponse } from './bounded.ts';
 import { describeLdapError, withoutAnswer } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
@@ -22,7 +22,7 @@ export async function withDirectory<T>(
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   const name = new URL(server).hostname.replace(/^\[|\]$/g, '');
-  refuseInside(name, allowed);
+  assertPublicLiteral(name, allowed);
   const lookup = guardedLookup(allowed);
   const servername = isIP(name) ? {} : { servername: name };
   const tls = { host: name, ...servername, ...trustOptions(trust) };
@@ -45,18 +45,18 @@ export async function withDirectory<T>(
     });
     return opened;
   };
-  const first = (open: () => Socket): Socket => {
+  const connectOnce = (open: () => Socket): Socket => {
     if (socket) throw new Error('the connection was lost');
     return watch(open());
   };
   const client = new Client({
     url: server,
     createConnection: ((port: number, host: string) =>
-      first(() => connect({ port, host, lookup }))) as typeof connect,
+      connectOnce(() => connect({ port, host, lookup }))) as typeof connect,
     // Options instead of a port mean a StartTLS upgrade.
     createSecureConnection: ((port: number | ConnectionOptions) =>
       typeof port === 'number'
-        ? first(() => connectTls({ ...tls, port, lookup }))
+        ? connectOnce(() => connectTls({ ...tls, port, lookup }))
         : watch(connectTls({ ...port, ...tls }))) as (port: number | ConnectionOptions) => TLSSocket,
   });
   continueAfterEmptyPages(client);

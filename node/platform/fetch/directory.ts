@@ -9,7 +9,7 @@ import { isUtf8 } from 'node:buffer';
 import type { BlockList } from 'node:net';
 import type { Client, Entry } from 'ldapts';
 import { Attribute, Change } from 'ldapts';
-import { bounded } from './bounded.ts';
+import { runWithTimeout } from './bounded.ts';
 import { TooLarge, withDirectory } from './directory-connection.ts';
 import { describeLdapError } from './ldap-result.ts';
 import type {
@@ -33,14 +33,14 @@ class EveryAttribute extends Array<string> {
 const PAGE_ENTRIES = 500; // Active Directory returns at most 1,000, and OpenLDAP 500 by default.
 
 export async function searchDirectory(
-  wanted: DirectorySearch,
+  query: DirectorySearch,
   allowed: BlockList | null,
 ): Promise<DirectoryResult> {
-  const { timeoutMs, bytesMax, entriesMax } = wanted;
+  const { timeoutMs, bytesMax, entriesMax } = query;
   let code: unknown;
-  const result = await bounded(timeoutMs, async (signal) => {
+  const result = await runWithTimeout(timeoutMs, async (signal) => {
     try {
-      return { kind: 'ok', ...(await searchAll(wanted, allowed, signal)) } as const;
+      return { kind: 'ok', ...(await searchAll(query, allowed, signal)) } as const;
     } catch (error) {
       if (error instanceof TooLarge)
         return {
@@ -56,80 +56,81 @@ export async function searchDirectory(
 
 /** Searches the requested server, then each permitted referral once. */
 async function searchAll(
-  wanted: DirectorySearch,
+  query: DirectorySearch,
   allowed: BlockList | null,
   signal: AbortSignal,
 ): Promise<{ entries: DirectoryEntry[]; notAsked: string[] }> {
   const entries = new Map<string, DirectoryEntry>();
   const notAsked = new Set<string>();
   const visited = new Set<string>();
-  const waiting = [{ server: wanted.server, base: wanted.base }];
+  const waiting = [{ server: query.server, base: query.base }];
   for (let target = waiting.shift(); target; target = waiting.shift()) {
     const key = `${target.server}/${target.base}`.toLowerCase();
     if (visited.has(key)) continue;
     visited.add(key);
     const { server } = target;
-    const found = await search({ ...wanted, ...target }, allowed, signal).catch((error: Error) => {
-      if (server !== wanted.server) error.message = `${server}, which it refers to: ${error.message}`;
+    const found = await search({ ...query, ...target }, allowed, signal).catch((error: Error) => {
+      if (server !== query.server) error.message = `${server}, which it refers to: ${error.message}`;
       throw error;
     });
     for (const entry of found.entries) entries.set(entry.dn, entry);
-    if (wanted.inPages && entries.size > wanted.entriesMax) throw new TooLarge();
-    const { follow, leave } = referredServers(wanted, found.references);
+    if (query.inPages && entries.size > query.entriesMax) throw new TooLarge();
+    const { follow, leave } = referredServers(query, found.references);
     for (const host of leave) notAsked.add(host);
     waiting.push(...follow);
-    if (follow.length > 0 && wanted.user && !wanted.startTls && wanted.server.startsWith('ldap:'))
+    if (follow.length > 0 && query.user && !query.startTls && query.server.startsWith('ldap:'))
       throw new Error(
         'it refers to another server, and the password would be sent there unencrypted: use TLS',
       );
   }
   // Samba ignores the size limit, and it applies separately to each referral.
-  return { entries: [...entries.values()].slice(0, wanted.entriesMax), notAsked: [...notAsked] };
+  return { entries: [...entries.values()].slice(0, query.entriesMax), notAsked: [...notAsked] };
 }
 
 async function search(
-  wanted: DirectorySearch,
+  query: DirectorySearch,
   allowed: BlockList | null,
   signal: AbortSignal,
 ): Promise<{ entries: DirectoryEntry[]; references: readonly string[] }> {
-  const { base, scope, filter, attributes, entriesMax } = wanted;
+  const { base, scope, filter, attributes, entriesMax } = query;
   const options = {
-    ...{ scope, filter: readableFilter(withoutGaps(filter)), attributes: [...attributes] },
+    ...{ scope, filter: decodeUtf8Escapes(stripFilterWhitespace(filter)), attributes: [...attributes] },
     explicitBufferAttributes: new EveryAttribute(),
   };
-  return withDirectory(wanted, allowed, signal, async (client) => {
-    const pages = wanted.inPages
+  return withDirectory(query, allowed, signal, async (client) => {
+    const pages = query.inPages
       ? client.searchPaginated(base, { ...options, paged: { pageSize: PAGE_ENTRIES } })
       : [await client.search(base, { ...options, sizeLimit: entriesMax })];
-    const entries: GrowingEntry[] = [];
+    const entries: PartialEntry[] = [];
     const references: string[] = [];
-    const unfinished: [GrowingEntry, ValueRange][] = [];
+    const unfinished: [PartialEntry, ValueRange][] = [];
     // Convert page by page, because ldapts's entries take several times the memory.
     for await (const { searchEntries, searchReferences } of pages) {
       for (const found of searchEntries) {
-        const entry: GrowingEntry = { dn: found.dn, attributes: {} };
+        const entry: PartialEntry = { dn: found.dn, attributes: {} };
         for (const part of addValues(entry, found)) unfinished.push([entry, part]);
         entries.push(entry);
       }
       references.push(...searchReferences);
-      if (wanted.inPages && entries.length > entriesMax) throw new TooLarge();
+      if (query.inPages && entries.length > entriesMax) throw new TooLarge();
     }
-    for (const [entry, part] of unfinished) await readRest(client, entry, part);
+    for (const [entry, part] of unfinished) await readRemainingValues(client, entry, part);
     return { entries, references };
   });
 }
 
 /** Accepts `(& (a=1) (b=2) )`, as `ldapsearch` does. Values cannot contain unescaped parentheses (RFC 4515 §3). */
-const withoutGaps = (filter: string): string => filter.trim().replace(/(\)|\([&|!])\s+(?=[()])/g, '$1');
+const stripFilterWhitespace = (filter: string): string =>
+  filter.trim().replace(/(\)|\([&|!])\s+(?=[()])/g, '$1');
 
 /** Decodes `Z\\c3\\bcrich` to `Zürich` (RFC 4515 §3), because ldapts would treat each byte as a character. */
-const readableFilter = (filter: string): string =>
+const decodeUtf8Escapes = (filter: string): string =>
   filter.replace(/(?:\\[89a-f][0-9a-f])+/gi, (run) => {
     const text = Buffer.from(run.replaceAll('\\', ''), 'hex');
     return isUtf8(text) ? text.toString('utf8') : run;
   });
 
-interface GrowingEntry {
+interface PartialEntry {
   readonly dn: string;
   readonly attributes: Record<string, Uint8Array[]>;
 }
@@ -146,22 +147,24 @@ const isAbsent = (values: Entry[string] | undefined): boolean =>
   values === undefined || (Array.isArray(values) && values.length === 0);
 
 /** Adds the values of `found`, and returns the attributes that have more. */
-function addValues({ attributes }: GrowingEntry, found: Entry): ValueRange[] {
+function addValues({ attributes }: PartialEntry, found: Entry): ValueRange[] {
   const parts: ValueRange[] = [];
   for (const description in found) {
-    const some = found[description];
-    if (description === 'dn' || isAbsent(some)) continue;
+    const rawValues = found[description];
+    if (description === 'dn' || isAbsent(rawValues)) continue;
     const key = description.replace(/;.*/, '').toLowerCase();
-    const values = (Array.isArray(some) ? some : [some]).map((one) => Buffer.from(one as string));
+    const values = (Array.isArray(rawValues) ? rawValues : [rawValues]).map((one) =>
+      Buffer.from(one as string),
+    );
     if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
     attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
-    const part = partOf(description);
+    const part = valueRangeOf(description);
     if (part) parts.push(part);
   }
   return parts;
 }
 
-async function readRest(client: Client, entry: GrowingEntry, first: ValueRange): Promise<void> {
+async function readRemainingValues(client: Client, entry: PartialEntry, first: ValueRange): Promise<void> {
   const { dn } = entry;
   for (let part: ValueRange | undefined = first; part; ) {
     const { searchEntries } = await client.search(dn, {
@@ -179,7 +182,7 @@ async function readRest(client: Client, entry: GrowingEntry, first: ValueRange):
 }
 
 /** Returns null if no more values follow, as after `range=1500-*`. */
-function partOf(description: string): ValueRange | null {
+function valueRangeOf(description: string): ValueRange | null {
   const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(description) ?? [];
   return to === undefined ? null : { attribute, to: Number(to), count: Number(to) - Number(from) + 1 };
 }
@@ -188,11 +191,11 @@ export async function getFromDirectory(
   { url, timeoutMs, silenceMs, bytesMax }: GetRequest,
   allowed: BlockList | null,
 ): Promise<FetchResult> {
-  const wanted = readDirectoryUrl(url);
-  if (wanted === null) return { kind: 'refused', detail: 'the address names no server or no attribute' };
-  const result = await searchDirectory({ ...wanted, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, allowed);
+  const query = readDirectoryUrl(url);
+  if (query === null) return { kind: 'refused', detail: 'the address names no server or no attribute' };
+  const result = await searchDirectory({ ...query, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, allowed);
   if (result.kind !== 'ok') return result;
-  const name = wanted.attributes[0]?.replace(/;.*/, '').toLowerCase() ?? '';
+  const name = query.attributes[0]?.replace(/;.*/, '').toLowerCase() ?? '';
   const bytes = result.entries[0]?.attributes[name]?.[0];
   if (!bytes) return { kind: 'failed', detail: 'the directory has no such entry or value' };
   return { kind: 'ok', bytes, mediaType: '' };
@@ -230,7 +233,7 @@ export async function changeDirectory(
 ): Promise<DirectoryChangeResult> {
   if (!request.startTls && !request.server.startsWith('ldaps:'))
     return { kind: 'refused', detail: 'writing requires TLS: use ldaps:// or StartTLS' };
-  return bounded(request.timeoutMs, (signal) =>
+  return runWithTimeout(request.timeoutMs, (signal) =>
     withDirectory(request, allowed, signal, async (client) => {
       const refused: { dn: string; detail: string }[] = [];
       for (const { dn, values } of request.changes) {

@@ -10,14 +10,14 @@ type Post = (query: Buffer) => Promise<IncomingMessage>;
 /** Returns an empty list if the name has no address. Rejects if the lookup fails. */
 export async function addressesByHttps(name: string, post: Post): Promise<string[]> {
   try {
-    return (await Promise.all([ask(name, 'A', post), ask(name, 'AAAA', post)])).flat();
+    return (await Promise.all([queryAddresses(name, 'A', post), queryAddresses(name, 'AAAA', post)])).flat();
   } catch (error) {
     // Drop the error code, which would refer to the resolver's own host.
     throw new Error(`fetch.proxy.dnsOverHttps gives no answer for ${name}: ${(error as Error).message}`);
   }
 }
 
-async function ask(name: string, type: 'A' | 'AAAA', post: Post): Promise<string[]> {
+async function queryAddresses(name: string, type: 'A' | 'AAAA', post: Post): Promise<string[]> {
   const response = await post(
     encode({ type: 'query', id: 0, flags: RECURSION_DESIRED, questions: [{ name, type }] }),
   );

@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { AUTHENTIC_DATA, type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
-import { bounded } from './bounded.ts';
+import { runWithTimeout } from './bounded.ts';
 import type { DnsResult } from './port.ts';
 
 export interface Resolver {
@@ -24,7 +24,7 @@ const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 /** Looks up TXT records through the system resolver, without DNSSEC validation. */
 export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: number }): Promise<DnsResult> {
   const system = new SystemResolver({ timeout: Math.ceil(timeoutMs / 2), tries: 2 });
-  return bounded(timeoutMs, async () => {
+  return runWithTimeout(timeoutMs, async () => {
     const found = await system.resolveTxt(name).catch((error: Error & { code?: string }) => {
       if (NO_RECORDS.has(error.code ?? '')) return [];
       throw error;
@@ -37,7 +37,7 @@ export function queryDns(
   { name, type, timeoutMs }: { name: string; type: number; timeoutMs: number },
   resolver: Resolver,
 ): Promise<DnsResult> {
-  return bounded(timeoutMs, async (signal) => {
+  return runWithTimeout(timeoutMs, async (signal) => {
     const response = await exchange(name, type, resolver, signal);
     const rcode = (response as { rcode?: string }).rcode;
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')

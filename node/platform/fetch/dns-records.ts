@@ -9,7 +9,7 @@ import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
 import { bracketed } from '#node/platform/config/bracketed.ts';
-import { bounded } from './bounded.ts';
+import { runWithTimeout } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
 import type { RecordsQuery, RecordsResult } from './port.ts';
 
@@ -34,14 +34,14 @@ export function dnsRecords(server: Server | null): (query: RecordsQuery) => Prom
   async function resolve({ name, type, timeoutMs }: RecordsQuery): Promise<RecordsResult> {
     if (performance.now() < failFastUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
-    const end = await bounded(timeoutMs, async (signal): Promise<RecordsResult> => {
+    const end = await runWithTimeout(timeoutMs, async (signal): Promise<RecordsResult> => {
       resolver ??= resolverAt(server);
       const records = (await resolver).resolve(name, type);
-      const cut = new Promise<never>((_, reject) =>
+      const aborted = new Promise<never>((_, reject) =>
         signal.addEventListener('abort', () => reject(signal.reason)),
       );
       try {
-        return { kind: 'ok', records: (await Promise.race([records, cut])) as unknown[] };
+        return { kind: 'ok', records: (await Promise.race([records, aborted])) as unknown[] };
       } catch (error) {
         const { code = '' } = error as { code?: string };
         if (NO_RECORDS.has(code)) return { kind: 'none', code: code as 'ENOTFOUND' };
@@ -56,8 +56,8 @@ export function dnsRecords(server: Server | null): (query: RecordsQuery) => Prom
 
   return (query) => {
     const key = `${query.type} ${query.name.toLowerCase()}`;
-    const known = cache.get(key);
-    if (known && !query.fresh && performance.now() < known.untilMs) return known.end;
+    const cached = cache.get(key);
+    if (cached && !query.fresh && performance.now() < cached.untilMs) return cached.end;
     const end = resolve(query);
     const entry = { end, untilMs: performance.now() + CACHE_MS };
     cache.set(key, entry);

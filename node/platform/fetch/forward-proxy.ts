@@ -37,8 +37,8 @@ export interface ProxyOptions extends Pick<ProxyChoice, 'unresolved'> {
 export function proxyCredentials({ user, passwordFile }: ProxySettings): Record<string, string> {
   if (passwordFile === undefined) return {};
   try {
-    const pair = Buffer.from(`${user}:${readPasswordFile(passwordFile)}`);
-    return { 'proxy-authorization': `Basic ${pair.toString('base64')}` };
+    const userAndPassword = Buffer.from(`${user}:${readPasswordFile(passwordFile)}`);
+    return { 'proxy-authorization': `Basic ${userAndPassword.toString('base64')}` };
   } catch (error) {
     throw new ProxyError(`fetch.proxy.passwordFile cannot be read: ${(error as Error).message}`);
   }

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { BlockList } from 'node:net';
 import { mayConnect } from './address-guard.ts';
-import { bounded } from './bounded.ts';
+import { runWithTimeout } from './bounded.ts';
 import { type HttpSettings, sendHttp } from './http-client.ts';
 import type {
   ExchangeRequest,
@@ -15,7 +15,7 @@ import type {
 } from './port.ts';
 import { parseRetryAfter } from './retry-after.ts';
 
-const SILENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 const NOT_MODIFIED = 304;
 /** Values that are safe to send back in a header. */
 const VALIDATOR = /^[\x20-\x7e]{1,1000}$/;
@@ -71,13 +71,13 @@ export function guardedExchange(
 
 function send<Result>(
   options: ExchangeRequest,
-  usualRedirects: Redirects,
+  defaultRedirects: Redirects,
   allowed: BlockList | null,
   settings: HttpSettings,
   read: (response: IncomingMessage) => Promise<Result>,
 ): Promise<Result | FetchFailure> {
-  const { redirects = usualRedirects, silenceMs = SILENCE_MS } = options;
-  return bounded(options.timeoutMs, async (signal) => {
+  const { redirects = defaultRedirects, silenceMs = IDLE_TIMEOUT_MS } = options;
+  return runWithTimeout(options.timeoutMs, async (signal) => {
     const request = { ...options, url: new URL(options.url), redirects, silenceMs, signal };
     const response = await sendHttp(request, { ...settings, may: (address) => mayConnect(address, allowed) });
     return read(response).finally(() => response.destroy());

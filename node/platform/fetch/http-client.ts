@@ -10,12 +10,12 @@ import { connect as connectTls } from 'node:tls';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { lookupAmong, type MayConnect, Refused, refuseUnless } from './address-guard.ts';
+import { assertAllowedLiteral, filteredLookup, type MayConnect, Refused } from './address-guard.ts';
 import { NoResponse } from './bounded.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
 import type { ExchangeRequest, Redirects } from './port.ts';
-import { chooseProxy, type Names, systemNames } from './proxy-guard.ts';
+import { chooseProxy, type NameResolver, systemNameResolver } from './proxy-guard.ts';
 import { tlsOptions } from './trust-options.ts';
 
 const REDIRECTS_MAX = 10; // The same limit as Go's client.
@@ -58,20 +58,20 @@ export function nextHop(
   if (redirects.endsWith('same-origin') && !isSameServer)
     throw new Error(`redirect to another server, ${url.origin}`);
   const becomesGet = status === SEE_OTHER && hop.method !== 'HEAD';
-  const isKept = (name: string): boolean =>
+  const isForwarded = (name: string): boolean =>
     (isSameServer || !CREDENTIALS.test(name)) && !(becomesGet && name.startsWith('content-'));
   return {
     url,
     method: becomesGet ? 'GET' : hop.method,
-    headers: Object.fromEntries(Object.entries(hop.headers).filter(([name]) => isKept(name))),
+    headers: Object.fromEntries(Object.entries(hop.headers).filter(([name]) => isForwarded(name))),
     body: becomesGet ? undefined : hop.body,
     identity: isSameServer ? hop.identity : undefined,
   };
 }
 
 /** From port 80 to port 443 of the same host. */
-const isUpgrade = (from: URL, to: URL): boolean =>
-  to.protocol === 'https:' && from.hostname === to.hostname && from.port === '' && to.port === '';
+const isUpgrade = (from: URL, target: URL): boolean =>
+  target.protocol === 'https:' && from.hostname === target.hostname && from.port === '' && target.port === '';
 
 const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
 
@@ -87,7 +87,7 @@ export interface HttpSettings {
   readonly proxy?: ProxySettings | undefined;
   readonly tlsCaFile?: string | undefined;
   /** Resolves names before a proxy is used. Defaults to the system resolver. */
-  readonly names?: Names;
+  readonly names?: NameResolver;
 }
 
 interface HttpRoute extends HttpSettings {
@@ -124,7 +124,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   if (!isSecure && url.protocol !== 'http:') throw new Refused(`scheme ${url.protocol}`);
   if (url.username || url.password) throw new Refused('credentials in the address');
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  refuseUnless(host, may);
+  assertAllowedLiteral(host, may);
   const extraCas = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
   const trust = {
     only: request.trust,
@@ -132,32 +132,35 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
     identity,
   };
   const { isDirect = true, ...choice } = proxy
-    ? await chooseProxy(host, proxy.except, may, namesOf(route, request))
+    ? await chooseProxy(host, proxy.except, may, resolverFor(route, request))
     : {};
   signal.throwIfAborted();
   if (!proxy || isDirect) {
-    const to = { host, port: Number(url.port || (isSecure ? 443 : 80)), lookup: lookupAmong(may) };
-    return sendOn(isSecure ? connectTls({ ...to, ...tlsOptions(host, trust) }) : connect(to), request);
+    const target = { host, port: Number(url.port || (isSecure ? 443 : 80)), lookup: filteredLookup(may) };
+    return sendOn(
+      isSecure ? connectTls({ ...target, ...tlsOptions(host, trust) }) : connect(target),
+      request,
+    );
   }
   const headers = { ...USER_AGENT, ...proxyCredentials(proxy) };
-  const use = { ...choice, proxy, trust: { also: extraCas }, headers, silenceMs, signal };
+  const proxyOptions = { ...choice, proxy, trust: { also: extraCas }, headers, silenceMs, signal };
   if (isSecure) {
     const tls = tlsOptions(host, trust);
-    const socket = connectTls({ ...tls, socket: await openTunnel(url, use) });
+    const socket = connectTls({ ...tls, socket: await openTunnel(url, proxyOptions) });
     return sendOn(socket, request).catch((error: Error) => {
       throw Object.assign(error, { isProxied: true });
     });
   }
   // Make caches revalidate, because a stale CRL would hide a revocation.
   const proxied = { ...request, headers: { ...request.headers, ...headers, 'cache-control': 'max-age=0' } };
-  const response = await sendOn(await connectToProxy(use), proxied, url.origin);
+  const response = await sendOn(await connectToProxy(proxyOptions), proxied, url.origin);
   if (!isFromProxy(response)) return response;
   response.destroy();
-  throw refusalOf(url, response.statusCode ?? 0, use);
+  throw refusalOf(url, response.statusCode ?? 0, proxyOptions);
 }
 
-function namesOf(route: HttpRoute, { silenceMs, signal }: HttpRequest): Names {
-  const { proxy, names = systemNames } = route;
+function resolverFor(route: HttpRoute, { silenceMs, signal }: HttpRequest): NameResolver {
+  const { proxy, names = systemNameResolver } = route;
   if (proxy?.dnsOverHttps === undefined) return names;
   const headers = { 'content-type': DNS_MESSAGE, accept: DNS_MESSAGE };
   const query = {

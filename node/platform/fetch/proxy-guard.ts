@@ -16,14 +16,14 @@ const INTERNAL_NAME =
   /^[^.]*$|\.(?:localhost|localdomain|local|internal|intranet|private|corp|home|lan|arpa)$/;
 const LOOKUP_MS = 2000; // Behind a firewall that drops DNS, the system resolver takes longer than a whole request may.
 
-export interface Names {
+export interface NameResolver {
   addressesOf(host: string): Promise<readonly string[]>;
   nameServersOf(domain: string): Promise<readonly string[]>;
   /** Returns an empty list if the name has no address. */
   outsideAddressesOf?(host: string): Promise<readonly string[]>;
 }
 
-export const systemNames: Names = {
+export const systemNameResolver: NameResolver = {
   addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
   nameServersOf: resolveNs,
 };
@@ -38,27 +38,29 @@ export interface ProxyChoice {
 export async function chooseProxy(
   host: string,
   except: readonly string[],
-  may: MayConnect,
-  names: Names,
+  isAllowed: MayConnect,
+  resolver: NameResolver,
 ): Promise<ProxyChoice> {
   const name = host.replace(/\.+$/, '');
   const domains = except.flatMap((entry) => (isRange(entry) ? [] : (exceptedDomain(entry) ?? [])));
   if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
-  let found = isIP(host) ? [host] : await withTimeout(names.addressesOf(host));
+  let found = isIP(host) ? [host] : await withTimeout(resolver.addressesOf(host));
   if (typeof found === 'string' && INTERNAL_NAME.test(name)) throw new Refused(`${host} is an internal name`);
-  if (typeof found === 'string' && names.outsideAddressesOf) found = await names.outsideAddressesOf(name);
+  if (typeof found === 'string' && resolver.outsideAddressesOf)
+    found = await resolver.outsideAddressesOf(name);
   if (found.length === 0) throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
   if (typeof found === 'string') {
     // A resolver without Internet access denies every name, even that of the top-level domain.
-    const top = name.slice(name.lastIndexOf('.') + 1);
+    const topLevelDomain = name.slice(name.lastIndexOf('.') + 1);
     const isAbsent =
-      found === 'ENOTFOUND' && typeof (await withTimeout(names.nameServersOf(top))) !== 'string';
+      found === 'ENOTFOUND' &&
+      typeof (await withTimeout(resolver.nameServersOf(topLevelDomain))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
   const ranges = allowedRanges(except.filter(isRange));
   if (found.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
     return { isDirect: true };
-  if (!found.every(may)) throw new Refused(`${host} resolves to a private address`);
+  if (!found.every(isAllowed)) throw new Refused(`${host} resolves to a private address`);
   return { isDirect: false };
 }
 

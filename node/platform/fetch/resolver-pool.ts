@@ -9,7 +9,7 @@ import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-
 import type { Resolver } from './dns-query.ts';
 
 const CONNECTIONS_MAX = 4;
-const BUSY = 30; // Unbound handles 32 concurrent queries per connection.
+const QUERIES_PER_CONNECTION = 30; // Unbound handles 32 concurrent queries per connection.
 const IDLE_MS = 5_000;
 const LENGTH_BYTES = 2;
 const IDS = 65_536;
@@ -21,14 +21,14 @@ interface Query {
   readonly flags: number;
 }
 
-interface Waiting {
+interface PendingQuery {
   answer(packet: Packet): void;
   fail(error: Error): void;
 }
 
 interface Connection {
   readonly socket: Socket;
-  readonly waiting: Map<number, Waiting>;
+  readonly waiting: Map<number, PendingQuery>;
 }
 
 /** Rejects on timeout. */
@@ -72,7 +72,9 @@ export function resolverPool(resolver: Resolver): QueryResolver {
   /** The least busy connection, or a new one if all are busy. */
   function pickConnection(): Connection {
     const [best] = [...connections].sort((a, b) => a.waiting.size - b.waiting.size);
-    return best && (best.waiting.size < BUSY || connections.size >= CONNECTIONS_MAX) ? best : open();
+    return best && (best.waiting.size < QUERIES_PER_CONNECTION || connections.size >= CONNECTIONS_MAX)
+      ? best
+      : open();
   }
 
   function send({ name, type, flags }: Query, timeoutMs: number): Promise<Packet> {

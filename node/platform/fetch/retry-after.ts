@@ -1,34 +1,34 @@
 import type { FetchFailure } from './port.ts';
 
 /** Honours `Retry-After` for callers that retry on a schedule of their own: the URL is not requested again before that time. */
-const HOLDS_MAX = 1000;
+const BACKOFFS_MAX = 1000;
 const BUSY_STATUSES = [429, 503];
 
 type Outcome = { readonly kind: string; readonly status?: number; readonly retryAtMs?: number };
 
-export type RetryHolds = <Result extends Outcome>(
+export type RetryAfterGate = <Result extends Outcome>(
   url: string,
   send: () => Promise<Result>,
 ) => Promise<Result | FetchFailure>;
 
-export function retryHolds(nowMs: () => number): RetryHolds {
-  const holds = new Map<string, { readonly status: number; readonly retryAtMs: number }>();
+export function retryAfterGate(nowMs: () => number): RetryAfterGate {
+  const backoffs = new Map<string, { readonly status: number; readonly retryAtMs: number }>();
   return async (url, send) => {
-    const hold = holds.get(url);
-    if (hold && hold.retryAtMs > nowMs()) {
-      const seconds = Math.ceil((hold.retryAtMs - nowMs()) / 1000);
+    const backoff = backoffs.get(url);
+    if (backoff && backoff.retryAtMs > nowMs()) {
+      const seconds = Math.ceil((backoff.retryAtMs - nowMs()) / 1000);
       return {
         kind: 'failed',
-        detail: `status ${hold.status}; the server asked to wait ${seconds} s more`,
-        ...hold,
+        detail: `status ${backoff.status}; the server asked to wait ${seconds} s more`,
+        ...backoff,
       };
     }
-    holds.delete(url);
+    backoffs.delete(url);
     const result = await send();
     const { status = 0, retryAtMs } = result;
     if (retryAtMs !== undefined && BUSY_STATUSES.includes(status)) {
-      if (holds.size >= HOLDS_MAX) holds.clear();
-      holds.set(url, { status, retryAtMs: retryTime(nowMs(), retryAtMs) });
+      if (backoffs.size >= BACKOFFS_MAX) backoffs.clear();
+      backoffs.set(url, { status, retryAtMs: retryTime(nowMs(), retryAtMs) });
     }
     return result;
   };

@@ -38,8 +38,8 @@ export function parseResolver(text: string): Resolver | null {
 
 /** Returns null if DANE is disabled or no validating resolver is configured. */
 export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
-  const named = send.resolver ?? fetch.resolver ?? 'none';
-  const resolver = named === 'none' ? null : parseResolver(named);
+  const configured = send.resolver ?? fetch.resolver ?? 'none';
+  const resolver = configured === 'none' ? null : parseResolver(configured);
   return resolver && secureDns(resolver);
 }
 

@@ -9,7 +9,7 @@ import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
 import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsResult, type ExchangeResult, REDIRECTS, type SecureResult } from './port.ts';
-import { retryHolds } from './retry-after.ts';
+import { retryAfterGate } from './retry-after.ts';
 import { insecureDns, parseResolver, secureDnsOf } from './secure-dns.ts';
 
 const TRANSFER_MS_MAX = 3_600_000; // A 50 MB CRL at 14 kB/s.
@@ -112,7 +112,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const resolver = parseResolver(settings.fetch.resolver ?? '');
   const records = dnsRecords(resolver);
   const dns = secureDnsOf(settings) ?? insecureDns;
-  const withRetryAfter = retryHolds(Date.now);
+  const withRetryAfter = retryAfterGate(Date.now);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');

@@ -2,7 +2,7 @@
 
 /** Resolves with null if `running` takes longer than `ms`. */
 export function within<T>(ms: number, running: Promise<T>): Promise<T | null> {
-  const late = Promise.withResolvers<null>();
-  const timer = setTimeout(late.resolve, ms, null);
-  return Promise.race([running, late.promise]).finally(() => clearTimeout(timer));
+  const timeout = Promise.withResolvers<null>();
+  const timer = setTimeout(timeout.resolve, ms, null);
+  return Promise.race([running, timeout.promise]).finally(() => clearTimeout(timer));
 }

@@ -9,4 +9,4 @@ import { isPackaged } from '#node/platform/runtime/unit.ts';
 export const FILE_MODE = isPackaged() ? 0o660 : 0o600;
 export const FOLDER_MODE = isPackaged() ? 0o770 : 0o700;
 /** Readable by every process that may enter the folder. */
-export const SHOWN_MODE = 0o644;
+export const WORLD_READABLE_MODE = 0o644;

@@ -87,12 +87,12 @@ export class SyncedLines {
       await rm(this.#path, { force: true });
       return;
     }
-    const draft = `${this.#path}.new`;
-    const file = await open(draft, 'w', FILE_MODE);
+    const temporaryPath = `${this.#path}.new`;
+    const file = await open(temporaryPath, 'w', FILE_MODE);
     await file.writeFile(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
     await file.datasync();
     await file.close();
-    await rename(draft, this.#path);
+    await rename(temporaryPath, this.#path);
     syncFolder(dirname(this.#path));
   }
 

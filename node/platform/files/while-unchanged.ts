@@ -9,18 +9,18 @@ import { statSync } from 'node:fs';
 
 const RESOLUTION_MS_MAX = 2_500; // The coarsest file systems have a resolution of two seconds.
 
-interface Seen<T> {
+interface CacheEntry<T> {
   readonly stamp: string;
   readonly sinceMs: number;
   cached?: { readonly found: T };
 }
 
 /** `isComplete` returns false for a result that must not be cached. A missing folder is read every time. */
-export function whileUnchanged<T>(
+export function cacheWhileUnchanged<T>(
   read: (folder: string) => T,
   isComplete: (found: T) => boolean = () => true,
 ): (folder: string) => T {
-  let last: Seen<T> | null = null;
+  let last: CacheEntry<T> | null = null;
   return (folder) => {
     const stat = statSync(folder, { bigint: true, throwIfNoEntry: false });
     if (!stat) return read(folder);

@@ -58,24 +58,24 @@ export function frameReader(
   bytesMax: () => number = () => FRAME_BYTES_MAX,
 ): (chunk: Buffer) => void {
   let pending: Buffer[] = [];
-  let have = 0;
-  let need = 4;
+  let bufferedBytes = 0;
+  let neededBytes = 4;
   return (chunk) => {
     pending.push(chunk);
-    have += chunk.length;
-    while (have >= need) {
+    bufferedBytes += chunk.length;
+    while (bufferedBytes >= neededBytes) {
       const all = pending.length === 1 ? (pending[0] as Buffer) : Buffer.concat(pending);
       const length = all.readUInt32BE(0);
       if (length > bytesMax() || length < 4) throw new Error(`frame: ${length} bytes`);
       if (all.length < 4 + length) {
         pending = [all];
-        need = 4 + length;
+        neededBytes = 4 + length;
         return;
       }
       const rest = all.subarray(4 + length);
       pending = rest.length > 0 ? [rest] : [];
-      have = rest.length;
-      need = 4;
+      bufferedBytes = rest.length;
+      neededBytes = 4;
       onMessage(decodeFrame(all.subarray(4, 4 + length)));
     }
   };

@@ -13,10 +13,10 @@ const DEAD_AFTER_MS = 10_000; // Ten missed beats, more than a long garbage coll
 const CATCH_UP_MS = 20;
 
 export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Promise<OwnSocket> {
-  return ownSocket(path, { onConnection: beatOn, onLoss });
+  return ownSocket(path, { onConnection: sendBeats, onLoss });
 }
 
-function beatOn(socket: Socket): void {
+function sendBeats(socket: Socket): void {
   const timer = setInterval(() => socket.writableLength === 0 && socket.write('.'), BEAT_MS);
   socket.on('error', () => {}); // `close` follows.
   socket.on('close', () => clearInterval(timer));
@@ -29,23 +29,23 @@ interface Heartbeat {
 }
 
 /** By path. A connection stays open after the first check, and does not keep the process alive. */
-const followed = new Map<string, Heartbeat>();
+const monitored = new Map<string, Heartbeat>();
 
 /** False if nobody is listening, or there has been no beat for `deadAfterMs` since the first check. */
 export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
-  const heartbeat = followed.get(path) ?? follow(path);
-  const isHeard = (): boolean => performance.now() - heartbeat.heardMs < deadAfterMs;
+  const heartbeat = monitored.get(path) ?? monitor(path);
+  const hasRecentBeat = (): boolean => performance.now() - heartbeat.heardMs < deadAfterMs;
   if (!(await heartbeat.connected)) return false;
   // This process may have stalled itself, leaving beats unread.
-  if (!isHeard()) await wait(CATCH_UP_MS);
-  return isHeard();
+  if (!hasRecentBeat()) await wait(CATCH_UP_MS);
+  return hasRecentBeat();
 }
 
-function follow(path: string): Heartbeat {
+function monitor(path: string): Heartbeat {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const heartbeat: Heartbeat = { connected: promise, heardMs: performance.now() };
   const end = (): void => {
-    if (followed.get(path) === heartbeat) followed.delete(path);
+    if (monitored.get(path) === heartbeat) monitored.delete(path);
     resolve(false);
   };
   const socket = connect(path, () => {
@@ -56,6 +56,6 @@ function follow(path: string): Heartbeat {
     heartbeat.heardMs = performance.now();
   });
   socket.on('error', end).on('end', end);
-  followed.set(path, heartbeat);
+  monitored.set(path, heartbeat);
   return heartbeat;
 }

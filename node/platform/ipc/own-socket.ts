@@ -44,8 +44,8 @@ export interface SocketOwner {
   readonly beside?: { readonly path: string; readonly text: string };
 }
 
-export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnSocket> {
-  const path = resolveLink(named);
+export async function ownSocket(requestedPath: string, owner: SocketOwner): Promise<OwnSocket> {
+  const path = resolveLink(requestedPath);
   if (Buffer.byteLength(path) > PATH_BYTES_MAX)
     throw new SettingsError(
       `The socket path ${path} is longer than ${PATH_BYTES_MAX} bytes. Use a data folder with a shorter path.`,
@@ -69,7 +69,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
     });
     const { mode = FILE_MODE } = owner;
     // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
-    chmodSync(temporary, path !== named && owner.beside ? OPEN_MODE : mode);
+    chmodSync(temporary, path !== requestedPath && owner.beside ? OPEN_MODE : mode);
     if (owner.beside) {
       writeFileSync(owner.beside.path, owner.beside.text, { mode });
       chmodSync(owner.beside.path, mode); // Overrides the service's umask.
@@ -97,11 +97,11 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
   let reopening: Promise<void> | null = null;
   const timer = setInterval(() => {
     if (reopening !== null || isOurs()) return;
-    const lost = server;
+    const oldServer = server;
     reopening = open()
       .then(
         () => {
-          lost.close();
+          oldServer.close();
           lastError = '';
           owner.onLoss(new Error(`${path} was lost and has been recreated`));
         },

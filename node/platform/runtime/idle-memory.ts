@@ -41,9 +41,9 @@ const THIS_THREAD: IdleThread = {
 
 /** Runs for the life of the thread. `earlyMs` are shorter intervals for the first checks. */
 export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleThread = THIS_THREAD): void {
-  let keptBytes = 0;
+  let baselineBytes = 0;
   const hasGrown = (): boolean =>
-    thread.heldBytes() - keptBytes > Math.max(GROWN_BYTES_MIN, keptBytes * GROWN_SHARE_MIN);
+    thread.heldBytes() - baselineBytes > Math.max(GROWN_BYTES_MIN, baselineBytes * GROWN_SHARE_MIN);
 
   function check([earlyForMs, ...nextMs]: readonly number[]): void {
     const forMs = earlyForMs ?? POLL_MS;
@@ -52,7 +52,7 @@ export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleTh
       const isIdle = thread.usedMs() - beforeMs < forMs * IDLE_CPU_SHARE_MAX;
       if (!isIdle || !hasGrown()) return check(nextMs);
       thread.release();
-      keptBytes = thread.heldBytes();
+      baselineBytes = thread.heldBytes();
       if (earlyForMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
       else check([]);
     }, forMs).unref();

@@ -13,7 +13,7 @@ const SEVERITIES = [7, 7, 6, 4, 3, 2];
 const ERROR = 3;
 
 let stderr: { readonly stream: pino.DestinationStream; readonly isJournal: boolean } | undefined;
-let copy: ((line: string) => void) | undefined;
+let forwarder: ((line: string) => void) | undefined;
 
 /** A line that is not JSON comes from a crashing process, so it counts as an error. */
 export function severityOf(line: string): number {
@@ -31,15 +31,15 @@ function isJournal(): boolean {
 export function writeLogLine(line: string): void {
   stderr ??= { stream: pino.destination({ dest: 2, sync: true }), isJournal: isJournal() };
   stderr.stream.write(stderr.isJournal ? `<${severityOf(line)}>${line}` : line);
-  copy?.(line);
+  forwarder?.(line);
 }
 
 /** Forwards a line that its own process has already written to the journal. */
-export const copyLogLine = (line: string): void => copy?.(line);
+export const copyLogLine = (line: string): void => forwarder?.(line);
 
 /** Also sends every line of this process to `to`. */
-export function copyLogLines(to: (line: string) => void): void {
-  copy = to;
+export function copyLogLines(listener: (line: string) => void): void {
+  forwarder = listener;
 }
 
 export function processLog(name: string): Log {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -27,26 +27,26 @@ export const syslogProblem = (layout: Layout): string | null => readTextIfExists
 
 /** Applies these settings. Returns true if newly started processes must send their lines through `passLines`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
-  const of = JSON.stringify([settings.logs, settings.hostname]);
-  if (forwarding?.of === of) return forwarding.sender !== null;
+  const settingsKey = JSON.stringify([settings.logs, settings.hostname]);
+  if (forwarding?.of === settingsKey) return forwarding.sender !== null;
   void forwarding?.sender?.close();
   const address = syslogAddress(settings.logs.syslog ?? '');
   const recordProblem = (problem: string | null): void => {
     try {
       if (problem === null) rmSync(problemFile(layout), { force: true });
-      else writeFileSync(problemFile(layout), problem, { mode: SHOWN_MODE });
+      else writeFileSync(problemFile(layout), problem, { mode: WORLD_READABLE_MODE });
     } catch (error) {
       log.error({ error: (error as Error).message }, 'cannot record the syslog status');
     }
   };
   const onState = (problem: string | null): void => {
-    if (forwarding?.of !== of) return;
+    if (forwarding?.of !== settingsKey) return;
     recordProblem(problem);
     if (problem !== null) log.warn({ problem }, 'cannot send to the syslog server');
   };
   recordProblem(null);
   const sender = address && syslogSender(() => openSyslog(address, settings), onState);
-  forwarding = { of, sender };
+  forwarding = { of: settingsKey, sender };
   copyLogLines((line) =>
     sender?.push({ severity: severityOf(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
   );

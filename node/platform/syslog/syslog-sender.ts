@@ -9,7 +9,7 @@ const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
 const BATCH_SIZE = 200;
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 30_000;
-const STEADY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
+const RECOVERY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
 const LAST_LINES_MS = 1_000; // How long shutdown waits for the last lines to be sent.
 const WARNING = 4;
 
@@ -30,10 +30,10 @@ export function syslogSender(
   let problem: string | null = null;
   let running: Promise<void> | null = null;
   const sleep = (ms: number): Promise<unknown> => pause(ms, null, { signal: closed.signal }).catch(() => {});
-  const notify = (now: string | null): void => {
-    const isNew = (now === null) !== (problem === null);
-    problem = now;
-    if (isNew) onState(now);
+  const notify = (currentProblem: string | null): void => {
+    const isNew = (currentProblem === null) !== (problem === null);
+    problem = currentProblem;
+    if (isNew) onState(currentProblem);
   };
 
   async function sendBatch(): Promise<void> {
@@ -41,7 +41,7 @@ export function syslogSender(
     const batch = waiting.slice(0, BATCH_SIZE);
     const lost = dropped;
     await link.send([...batch, ...(lost > 0 ? [lossNotice(lost)] : [])]);
-    if (problem !== null) await sleep(STEADY_MS).then(() => link?.send([]));
+    if (problem !== null) await sleep(RECOVERY_MS).then(() => link?.send([]));
     dropped -= lost;
     for (const { text } of waiting.splice(0, batch.length)) waitingChars -= text.length;
     retryMs = RETRY_MS_MIN;

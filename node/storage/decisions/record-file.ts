@@ -39,21 +39,21 @@ export const newRecordFileName = (atMs: number): string =>
 /** Produces the bytes of one file, in order. */
 export class RecordSealer {
   readonly #key = createSecretKey(randomBytes(KEY_BYTES));
-  #pieces = 0;
+  #blocks = 0;
 
   /** The file's header. */
   front(recipientPublicKey: Uint8Array): Buffer {
-    const box = sealToPublicKey(recipientPublicKey, this.#key.export());
+    const sealedKey = sealToPublicKey(recipientPublicKey, this.#key.export());
     const head = Buffer.alloc(HEAD_BYTES);
     MAGIC.copy(head);
-    head.writeUInt16BE(box.length, MAGIC.length);
-    return Buffer.concat([head, box]);
+    head.writeUInt16BE(sealedKey.length, MAGIC.length);
+    return Buffer.concat([head, sealedKey]);
   }
 
   /** Calls must not overlap. */
   async piece(lines: readonly string[]): Promise<Buffer> {
     const plain = await deflated(Buffer.from(lines.join('\n')), { level: LEVEL });
-    const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#pieces++));
+    const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#blocks++));
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32BE(plain.length + TAG_BYTES);
     return Buffer.concat([length, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
@@ -88,14 +88,14 @@ function namesIn(folder: string): string[] {
 /** The lines of a file, oldest first, or none if it has been deleted. `openBox` recovers the file's key. */
 export async function linesOfRecords(
   path: string,
-  openBox: (box: Uint8Array) => Promise<Uint8Array>,
+  unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
 ): Promise<string[]> {
   const bytes = readIfExists(path);
   if (!bytes) return [];
   if (bytes.length < HEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return [];
   const start = HEAD_BYTES + bytes.readUInt16BE(MAGIC.length);
   if (bytes.length <= start) return [];
-  const key = createSecretKey(await openBox(bytes.subarray(HEAD_BYTES, start)));
+  const key = createSecretKey(await unsealKey(bytes.subarray(HEAD_BYTES, start)));
   const lines: string[] = [];
   let at = start;
   for (let index = 0; at + LENGTH_BYTES <= bytes.length; index += 1) {
@@ -103,12 +103,12 @@ export async function linesOfRecords(
     const end = at + LENGTH_BYTES + sizeBytes;
     // Still being written, or truncated by a crash, which may leave zeros.
     if (end > bytes.length || sizeBytes < TAG_BYTES) break;
-    const piece = bytes.subarray(at + LENGTH_BYTES, end);
+    const block = bytes.subarray(at + LENGTH_BYTES, end);
     const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
-    decipher.setAuthTag(piece.subarray(piece.length - TAG_BYTES));
-    const packed = decipher.update(piece.subarray(0, piece.length - TAG_BYTES));
+    decipher.setAuthTag(block.subarray(block.length - TAG_BYTES));
+    const compressed = decipher.update(block.subarray(0, block.length - TAG_BYTES));
     decipher.final(); // Throws if the piece was modified.
-    for (const line of inflateRawSync(packed).toString('utf8').split('\n')) lines.push(line);
+    for (const line of inflateRawSync(compressed).toString('utf8').split('\n')) lines.push(line);
     at = end;
   }
   return lines;

@@ -87,9 +87,9 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const handle = await open(join(folder, newRecordFileName(beginsMs)), 'ax', FILE_MODE);
     const sealer = new RecordSealer();
-    const front = sealer.front(key);
-    file = { handle, sealer, beginsMs, sizeBytes: front.length }; // Set first, so that the file is closed even if the header write fails.
-    await handle.appendFile(front);
+    const header = sealer.front(key);
+    file = { handle, sealer, beginsMs, sizeBytes: header.length }; // Set first, so that the file is closed even if the header write fails.
+    await handle.appendFile(header);
     return file;
   }
 
@@ -104,13 +104,13 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     if (timer) clearTimeout(timer);
     timer = null;
     if (lines.length === 0) return;
-    const [piece, chars, sinceMs] = [lines, batchChars, batchStartMs];
+    const [batch, chars, sinceMs] = [lines, batchChars, batchStartMs];
     lines = [];
     batchChars = 0;
     writing = writing
       .then(async () => {
         const target = await fileFor(chars / 4, sinceMs);
-        const bytes = await target.sealer.piece(piece);
+        const bytes = await target.sealer.piece(batch);
         await target.handle.appendFile(bytes);
         target.sizeBytes += bytes.length;
         failing = false;

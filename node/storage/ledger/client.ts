@@ -8,7 +8,7 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import {
-  type Appended,
+  type AppendResult,
   type Head,
   LogError,
   type LogStatus,
@@ -22,7 +22,7 @@ import { IpcError, type IpcStream, ipcClient } from '#node/platform/ipc/client.t
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { ClusterPort } from './cluster-port.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
-import type { EventPiece, LedgerCalls, LedgerStreams, SentEvents, SentPiece } from './wire.ts';
+import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireChunk, WireEvents } from './wire.ts';
 
 export interface LedgerClient extends LedgerPort {
   close(): void;
@@ -42,15 +42,15 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   function stream<M extends keyof LedgerStreams>(
     method: M,
     params: LedgerStreams[M],
-    onPiece: (piece: EventPiece) => Promise<void> | void,
+    onChunk: (chunk: ReceivedChunk) => Promise<void> | void,
   ): IpcStream {
-    return ipc.stream<SentPiece>(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
-      onPiece({ events: eventsIn(events), caughtUp }),
+    return ipc.stream<WireChunk>(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
+      onChunk({ events: eventsIn(events), caughtUp }),
     );
   }
 
   return {
-    append: (batch, expect) => call<'append', Appended>('append', { batch, expect }),
+    append: (batch, expect) => call<'append', AppendResult>('append', { batch, expect }),
     readStream: (name) =>
       withRetry(async () => {
         const all: StoredEvent[] = [];
@@ -61,13 +61,13 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       const all: StoredEvent[] = [];
       while (all.length < limit) {
         const at = { from: from + BigInt(all.length), limit: limit - all.length };
-        const events = eventsIn(await call<'read', SentEvents>('read', { ...at, asRecords: true }));
+        const events = eventsIn(await call<'read', WireEvents>('read', { ...at, asRecords: true }));
         if (events.length === 0) break;
         all.push(...events);
       }
       return all;
     },
-    subscribe: (from, onPiece) => followLedger(stream, from, onPiece, closed.signal),
+    subscribe: (from, onChunk) => followLedger(stream, from, onChunk, closed.signal),
     head: (level) => call<'head', Head>('head', level ?? null),
     status: () => call<'status', LogStatus>('status', null),
     identity: () => call('identity', null),
@@ -100,17 +100,17 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   };
 }
 
-const eventsIn = (sent: SentEvents): readonly StoredEvent[] =>
+const eventsIn = (sent: WireEvents): readonly StoredEvent[] =>
   Buffer.isBuffer(sent) ? decodeRecordList(sent) : sent;
 
 function followLedger(
   stream: (
     method: 'subscribe',
     params: LedgerStreams['subscribe'],
-    onPiece: (piece: EventPiece) => Promise<void>,
+    onChunk: (chunk: ReceivedChunk) => Promise<void>,
   ) => IpcStream,
   from: Position,
-  on: (piece: EventPiece) => Promise<void> | void,
+  on: (chunk: ReceivedChunk) => Promise<void> | void,
   closed: AbortSignal,
 ): Subscription {
   const stopping = new AbortController();
@@ -123,18 +123,18 @@ function followLedger(
     let pauseMs = RETRY_MIN_MS;
     let handler: { error: unknown } | null = null;
     while (!stop.aborted) {
-      running = stream('subscribe', { from: next }, async (piece) => {
+      running = stream('subscribe', { from: next }, async (chunk) => {
         if (stop.aborted) return;
-        const first = piece.events[0];
+        const first = chunk.events[0];
         if (first && first.position !== next)
           throw new Error(`subscription: ${first.position} after ${next - 1n}`);
         try {
-          await on(piece);
+          await on(chunk);
         } catch (error) {
           handler = { error }; // Remembered because the handler's own error may also be a `disconnected`.
           throw error;
         }
-        next += BigInt(piece.events.length);
+        next += BigInt(chunk.events.length);
         pauseMs = RETRY_MIN_MS;
       });
       try {

@@ -6,7 +6,7 @@
  * once. Any other LogError is thrown.
  */
 import { createHash } from 'node:crypto';
-import type { Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
+import type { ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { type Decider, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import type { LedgerPort } from './port.ts';
 
@@ -53,8 +53,8 @@ export async function execute<
     if (decision.kind === 'refused') return decision;
     const { events } = decision;
     if (events.length === 0) return { kind: 'done', events, state, version: stored.length };
-    const drafts = events.map((event, index) => draftOf(decider, stream, event, meta, index));
-    if (!(await tryAppend(ledger, drafts, { stream, version: stored.length }, attempt))) continue;
+    const newEvents = events.map((event, index) => toNewEvent(decider, stream, event, meta, index));
+    if (!(await tryAppend(ledger, newEvents, { stream, version: stored.length }, attempt))) continue;
     const after = events.reduce((next, event) => decider.evolve(next, event), state);
     return { kind: 'done', events, state: after, version: stored.length + events.length };
   }
@@ -70,7 +70,7 @@ export async function loadState<Command, Event extends { readonly type: string }
 }
 
 /** The metadata for one step of a request. Each step needs its own request id, from which its event ids are derived. */
-export const stepOf = (meta: CommandMeta, step: string | number): CommandMeta => ({
+export const metaForStep = (meta: CommandMeta, step: string | number): CommandMeta => ({
   ...meta,
   requestId: `${meta.requestId}|${step}`,
 });
@@ -78,12 +78,12 @@ export const stepOf = (meta: CommandMeta, step: string | number): CommandMeta =>
 /** Returns false on a version conflict while retries are left: the caller reads the stream and decides again. */
 export async function tryAppend(
   ledger: Pick<LedgerPort, 'append'>,
-  drafts: readonly Draft[],
-  expect: Expect,
+  newEvents: readonly NewEvent[],
+  expect: ExpectedVersion,
   attempt: number,
 ): Promise<boolean> {
   try {
-    await appendWithRetry(ledger, drafts, expect);
+    await appendWithRetry(ledger, newEvents, expect);
     return true;
   } catch (error) {
     if (errorCode(error) === 'version-conflict' && attempt < RETRIES_MAX) return false;
@@ -94,12 +94,12 @@ export async function tryAppend(
 /** Resolves an ambiguous outcome by retrying with the same ids, never with new ones. */
 export async function appendWithRetry(
   ledger: Pick<LedgerPort, 'append'>,
-  drafts: readonly Draft[],
-  expect: Expect,
+  newEvents: readonly NewEvent[],
+  expect: ExpectedVersion,
 ): Promise<void> {
   for (let attempt = 0; ; attempt++) {
     try {
-      await ledger.append(drafts, expect);
+      await ledger.append(newEvents, expect);
       return;
     } catch (error) {
       if (errorCode(error) !== 'unresolved' || attempt >= RETRIES_MAX) throw error;
@@ -108,13 +108,13 @@ export async function appendWithRetry(
 }
 
 /** One event of a batch. `index` numbers all events of the request. */
-export function draftOf<Event extends { readonly type: string }>(
+export function toNewEvent<Event extends { readonly type: string }>(
   decider: { readonly schemas: Readonly<Record<Event['type'], number>> },
   stream: string,
   event: Event,
   meta: CommandMeta,
   index: number,
-): Draft {
+): NewEvent {
   const { actor, reason, atMs } = meta;
   return { id: eventId(meta.requestId, index), stream, atMs, actor, reason, ...encodeEvent(decider, event) };
 }

@@ -4,11 +4,11 @@
  * Errors: the LogError codes of consensus/event-log.ts as IpcError codes, and `disconnected`.
  */
 import type {
-  Appended,
-  Draft,
-  Expect,
+  AppendResult,
+  ExpectedVersion,
   Head,
   LogStatus,
+  NewEvent,
   Position,
   SnapshotStore,
   StoredEvent,
@@ -17,7 +17,7 @@ import type {
 import type { SignedHead } from '#consensus/signed-head.ts';
 
 export interface LedgerPort {
-  append(batch: readonly Draft[], expect: Expect): Promise<Appended>;
+  append(batch: readonly NewEvent[], expect: ExpectedVersion): Promise<AppendResult>;
   /** Every event of one stream, in order. */
   readStream(stream: string): Promise<readonly StoredEvent[]>;
   /** Events [from, from + limit), fewer at the end of the log. */

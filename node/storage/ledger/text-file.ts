@@ -15,11 +15,11 @@ import { dirname } from 'node:path';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { TextStore } from '#projections/text-store.ts';
 
-const PIECE_BYTES = 64 * 1024; // The write buffer, which is always in memory.
+const BLOCK_BYTES = 64 * 1024; // The write buffer, which is always in memory.
 const TEXT_BYTES_MAX = 2 ** 21; // Twice the largest stored key. A value's handle is its offset times this, plus its length.
 const READ_BYTES = 1024 * 1024;
 
-interface Piece {
+interface Block {
   readonly start: number;
   readonly octets: Buffer;
 }
@@ -29,7 +29,7 @@ interface SavedTexts {
   readonly sha256: string;
 }
 
-const NOTHING: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex') };
+const EMPTY: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex') };
 
 /** `keeps` is true for the one process that writes the persistent file. */
 export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
@@ -54,18 +54,18 @@ interface Files {
 
 export function textsIn({ create, openExisting, keeps }: Files): TextStore {
   /** Bytes before `from` are in `before`, and all others in `file`, at the same offset. */
-  let [before, file, from]: [number | null, number | null, number] = [null, null, 0];
+  let [snapshotFile, file, snapshotEnd]: [number | null, number | null, number] = [null, null, 0];
   let hash = createHash('sha256');
-  let unwritten: Piece[] = [];
-  let last: Piece = { start: 0, octets: Buffer.alloc(PIECE_BYTES) };
+  let unwritten: Block[] = [];
+  let buffer: Block = { start: 0, octets: Buffer.alloc(BLOCK_BYTES) };
   let used = 0;
 
-  function keep(piece: Piece): void {
-    if (keeps) hash.update(piece.octets);
-    write(piece);
+  function appendBlock(block: Block): void {
+    if (keeps) hash.update(block.octets);
+    write(block);
   }
 
-  function write({ start, octets: bytes }: Piece): void {
+  function write({ start, octets: bytes }: Block): void {
     try {
       file ??= create();
       for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
@@ -74,9 +74,9 @@ export function textsIn({ create, openExisting, keeps }: Files): TextStore {
     }
   }
 
-  function keepLast(): void {
-    keep({ start: last.start, octets: last.octets.subarray(0, used) });
-    last = { start: last.start + used, octets: last.octets };
+  function flushBuffer(): void {
+    appendBlock({ start: buffer.start, octets: buffer.octets.subarray(0, used) });
+    buffer = { start: buffer.start + used, octets: buffer.octets };
     used = 0;
   }
 
@@ -85,50 +85,50 @@ export function textsIn({ create, openExisting, keeps }: Files): TextStore {
       const bytes = Buffer.from(text, 'base64url');
       if (bytes.length >= TEXT_BYTES_MAX)
         throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
-      if (used + bytes.length > PIECE_BYTES) keepLast();
-      const start = last.start + used;
-      if (bytes.length > PIECE_BYTES) {
-        keep({ start, octets: bytes });
-        last = { start: start + bytes.length, octets: last.octets };
+      if (used + bytes.length > BLOCK_BYTES) flushBuffer();
+      const start = buffer.start + used;
+      if (bytes.length > BLOCK_BYTES) {
+        appendBlock({ start, octets: bytes });
+        buffer = { start: start + bytes.length, octets: buffer.octets };
       } else {
-        last.octets.set(bytes, used);
+        buffer.octets.set(bytes, used);
         used += bytes.length;
       }
       return start * TEXT_BYTES_MAX + bytes.length;
     },
-    get(place) {
-      const length = place % TEXT_BYTES_MAX;
-      const start = (place - length) / TEXT_BYTES_MAX;
+    get(handle) {
+      const length = handle % TEXT_BYTES_MAX;
+      const start = (handle - length) / TEXT_BYTES_MAX;
       const buffered =
-        start >= last.start
-          ? last
-          : unwritten.find((piece) => start >= piece.start && start < piece.start + piece.octets.length);
+        start >= buffer.start
+          ? buffer
+          : unwritten.find((block) => start >= block.start && start < block.start + block.octets.length);
       if (buffered)
         return buffered.octets.toString('base64url', start - buffered.start, start - buffered.start + length);
       const bytes = Buffer.allocUnsafe(length);
-      if (readSync((start < from ? before : file) ?? -1, bytes, 0, length, start) !== length)
+      if (readSync((start < snapshotEnd ? snapshotFile : file) ?? -1, bytes, 0, length, start) !== length)
         throw new Error('a read model text is truncated');
       return bytes.toString('base64url');
     },
     save(): SavedTexts {
       if (!keeps) throw new Error('a temporary text store cannot be saved');
-      if (used > 0) keepLast();
+      if (used > 0) flushBuffer();
       const pending = unwritten; // There may be disk space again.
       unwritten = [];
-      for (const piece of pending) write(piece);
+      for (const block of pending) write(block);
       if (unwritten.length > 0) throw new Error('could not write read model texts');
-      return { bytes: last.start, sha256: hash.copy().digest('hex') };
+      return { bytes: buffer.start, sha256: hash.copy().digest('hex') };
     },
     restore(saved) {
-      const { bytes, sha256 } = (saved as SavedTexts | null) ?? NOTHING;
-      for (const item of new Set([before, file])) if (item !== null) closeSync(item);
-      [before, file, from] = [null, null, bytes];
-      [unwritten, used, last] = [[], 0, { start: bytes, octets: last.octets }];
+      const { bytes, sha256 } = (saved as SavedTexts | null) ?? EMPTY;
+      for (const item of new Set([snapshotFile, file])) if (item !== null) closeSync(item);
+      [snapshotFile, file, snapshotEnd] = [null, null, bytes];
+      [unwritten, used, buffer] = [[], 0, { start: bytes, octets: buffer.octets }];
       hash = createHash('sha256');
       if (bytes > 0) {
-        before = openExisting();
-        hash = hashOf(before, bytes);
-        if (keeps) file = before;
+        snapshotFile = openExisting();
+        hash = hashOf(snapshotFile, bytes);
+        if (keeps) file = snapshotFile;
       }
       if (hash.copy().digest('hex') !== sha256) throw new Error('the texts of the snapshot are missing');
     },

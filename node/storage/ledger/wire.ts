@@ -1,8 +1,8 @@
 /** The IPC protocol (node/platform/ipc) between the `ledger` process and its client: names, parameters and responses. */
-import type { Draft, Expect, Head, Position, StoredEvent } from '#consensus/event-log.ts';
+import type { ExpectedVersion, Head, NewEvent, Position, StoredEvent } from '#consensus/event-log.ts';
 
 export interface LedgerCalls {
-  append: { batch: readonly Draft[]; expect: Expect };
+  append: { batch: readonly NewEvent[]; expect: ExpectedVersion };
   read: { from: Position; limit: number } & AsRecords;
   head: 'quorum' | null;
   status: null;
@@ -32,7 +32,7 @@ export interface LedgerStreams {
 }
 
 /** `caughtUp` is meaningful only for `subscribe`. */
-export interface EventPiece {
+export interface ReceivedChunk {
   readonly events: readonly StoredEvent[];
   readonly caughtUp: boolean;
 }
@@ -41,18 +41,18 @@ export interface EventPiece {
  * A record list (consensus/record-list.ts) costs a third as much as events in JSON. Processes of an earlier version,
  * which run alongside until they are restarted, neither request nor send records.
  */
-export type SentEvents = Buffer | readonly StoredEvent[];
+export type WireEvents = Buffer | readonly StoredEvent[];
 
 interface AsRecords {
   readonly asRecords?: true;
 }
 
 /** An `EventPiece` as it is sent. */
-export interface SentPiece {
-  readonly events: SentEvents;
+export interface WireChunk {
+  readonly events: WireEvents;
   readonly caughtUp: boolean;
 }
 
 /** Each stream item is acknowledged before the next is sent. These sizes hide that latency and still fit in a frame. */
-export const PIECE_EVENTS = 300;
-export const PIECE_BYTES = 4 * 1024 * 1024;
+export const CHUNK_EVENTS = 300;
+export const CHUNK_BYTES = 4 * 1024 * 1024;

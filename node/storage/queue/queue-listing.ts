@@ -48,7 +48,7 @@ const isFresh = ({ attempts, held, lastAnswer }: QueuedState): boolean =>
   attempts === 0 && !held && lastAnswer === '';
 
 /** Waits until every message that is queued now has been journaled or has left, but briefly: the sender may be down. */
-export async function untilDescribed(layout: Layout): Promise<void> {
+export async function waitUntilJournaled(layout: Layout): Promise<void> {
   const deadlineMs = performance.now() + JOURNALED_WITHIN_MS;
   let ids = idsIn(layout.queueReady);
   while (performance.now() < deadlineMs) {

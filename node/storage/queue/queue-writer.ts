@@ -21,7 +21,7 @@ import { writeDurably } from './durable-file.ts';
 import { type QueueHeader, queueFileOf } from './queue-header.ts';
 
 const WRITE_BYTES = 256 * 1024; // Messages up to this size are sealed and written in one go; larger ones in writes of this size.
-const CONCURRENT_DRAFTS_MAX = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
+const CONCURRENT_WRITES_MAX = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
 const PUBLIC_KEY_BYTES = 32;
 
 export class QueueWriteError extends Error {
@@ -40,7 +40,7 @@ export interface QueueCopy {
 }
 
 /** A copy on stable storage, under a name that the sender ignores. */
-interface Draft {
+interface StagedFile {
   readonly path: string;
   readonly target: string;
 }
@@ -58,34 +58,34 @@ export function queueWriter(layout: Layout): QueueWriter {
   mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
   const spares = new SpareFiles(layout.queueSpare);
   const writerId = pooledRandomBytes(4).toString('hex');
-  let drafts = 0;
+  let serial = 0;
   let ready: Promise<FolderSync> | null = null;
 
   /** Returns null if the copy is already queued. */
-  async function writeDraft(copy: QueueCopy): Promise<Draft | null> {
+  async function stageCopy(copy: QueueCopy): Promise<StagedFile | null> {
     const target = `${layout.queueReady}/${queueFileOf(copy.header.queueId)}`;
     if (existsSync(target)) return null;
-    const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${drafts++}.tmp`;
+    const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${serial++}.tmp`;
     const sealer = new Sealer(publicKey);
     const pieces = copy.pieces[Symbol.iterator]();
-    const front = readStart(pieces);
-    if (front.whole) await writeSynced(path, Buffer.concat(sealer.whole(copy.header, front.held)), spares);
-    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, front.held, pieces));
+    const start = readStart(pieces);
+    if (start.whole) await writeSynced(path, Buffer.concat(sealer.whole(copy.header, start.held)), spares);
+    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.held, pieces));
     return { path, target };
   }
 
-  async function writeDrafts(copies: readonly QueueCopy[]): Promise<Draft[]> {
-    const written: Draft[] = [];
-    for (let first = 0; first < copies.length; first += CONCURRENT_DRAFTS_MAX) {
+  async function stageCopies(copies: readonly QueueCopy[]): Promise<StagedFile[]> {
+    const written: StagedFile[] = [];
+    for (let first = 0; first < copies.length; first += CONCURRENT_WRITES_MAX) {
       const results = await Promise.allSettled(
-        copies.slice(first, first + CONCURRENT_DRAFTS_MAX).map(writeDraft),
+        copies.slice(first, first + CONCURRENT_WRITES_MAX).map(stageCopy),
       );
       written.push(
         ...results.flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : [])),
       );
       const failed = results.find((result) => result.status === 'rejected');
       if (!failed) continue;
-      for (const draft of written) rmSync(draft.path, { force: true });
+      for (const staged of written) rmSync(staged.path, { force: true });
       throw failed.reason;
     }
     return written;
@@ -94,7 +94,7 @@ export function queueWriter(layout: Layout): QueueWriter {
   return {
     async write(copies) {
       try {
-        for (const draft of await writeDrafts(copies)) renameSync(draft.path, draft.target);
+        for (const staged of await stageCopies(copies)) renameSync(staged.path, staged.target);
         ready ??= FolderSync.open(layout.queueReady, spares);
         await (await ready).sync();
       } catch (error) {

@@ -17,7 +17,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import { whileUnchanged } from '#node/platform/files/while-unchanged.ts';
+import { cacheWhileUnchanged } from '#node/platform/files/while-unchanged.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from './spool-id.ts';
 
@@ -65,7 +65,7 @@ const DAMAGED_PARTS_MAX = 9; // Per message. More than one takes a disk that fai
 const HOLD_ID = /^(?<spoolId>[A-Za-z0-9.-]+)\.[0-9a-f]{12}$/;
 const RELEASE_SUFFIX = '.release';
 
-export const sealedOf = (layout: HoldFolder, holdId: string): string =>
+export const heldFileOf = (layout: HoldFolder, holdId: string): string =>
   join(layout.spoolHold, `${holdId}${SPOOL_FILE_SUFFIX}`);
 const sidecarOf = (layout: Holds, holdId: string): string => join(layout.spoolHold, `${holdId}.json`);
 const releaseFileOf = (layout: Holds, holdId: string): string =>
@@ -81,7 +81,7 @@ export function holdIdOf(spoolId: string, recipients: readonly string[]): string
 export function damagedHoldId(layout: HoldFolder, spoolId: string): string {
   for (let part = 0; part <= DAMAGED_PARTS_MAX; part++) {
     const holdId = `${spoolId}.${DAMAGED}${part}`;
-    if (!existsSync(sealedOf(layout, holdId))) return holdId;
+    if (!existsSync(heldFileOf(layout, holdId))) return holdId;
   }
   throw new Error(`${spoolId}: too many damaged parts are held`);
 }
@@ -95,7 +95,7 @@ interface Hold {
   readonly held: HeldMail | null;
 }
 
-const allHolds = whileUnchanged(
+const allHolds = cacheWhileUnchanged(
   (spoolHold): readonly Hold[] =>
     holdsIn({ spoolHold }).map((hold) => ({ ...hold, held: sidecar({ spoolHold }, hold.holdId) })),
   (holds) => holds.every(({ held }) => held !== null),
@@ -121,7 +121,7 @@ export function heldMail(layout: HoldFolder, holdId: string): Hold | null {
     : null;
 }
 
-const allRequested = whileUnchanged((spoolHold): readonly string[] =>
+const allRequested = cacheWhileUnchanged((spoolHold): readonly string[] =>
   namesIn({ spoolHold })
     .filter((name) => name.endsWith(RELEASE_SUFFIX))
     .map((name) => name.slice(0, -RELEASE_SUFFIX.length)),
@@ -161,7 +161,7 @@ export function cancelRelease(layout: HoldFolder, holdId: string): void {
 export function dropHeld(layout: HoldFolder, holdId: string): boolean {
   if (!isHeld(layout, holdId) || existsSync(releaseFileOf(layout, holdId))) return false;
   try {
-    unlinkSync(sealedOf(layout, holdId));
+    unlinkSync(heldFileOf(layout, holdId));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false; // Released at this very moment.
     throw error;
@@ -184,7 +184,7 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
   // message without a sidecar, which is released at the next start.
   rmSync(sidecarOf(layout, holdId), { force: true });
   rmSync(requestFile, { force: true });
-  renameSync(sealedOf(layout, holdId), target);
+  renameSync(heldFileOf(layout, holdId), target);
   syncFolder(layout.spoolReady);
   syncFolder(layout.spoolHold);
   return 'released';
@@ -198,17 +198,17 @@ export function dropStaleHolds(
   layout: HoldFolder,
   spoolId: string,
   recipients: readonly string[],
-  kept: ReadonlySet<string>,
+  currentHoldIds: ReadonlySet<string>,
 ): void {
   const tried = new Set(recipients);
   for (const { holdId, spoolId: holdSpoolId } of holdsIn(layout)) {
-    if (holdSpoolId !== spoolId || kept.has(holdId)) continue;
+    if (holdSpoolId !== spoolId || currentHoldIds.has(holdId)) continue;
     if (sidecar(layout, holdId)?.recipients.every((address) => tried.has(address))) remove(layout, holdId);
   }
 }
 
 function remove(layout: HoldFolder, holdId: string): void {
-  rmSync(sealedOf(layout, holdId), { force: true });
+  rmSync(heldFileOf(layout, holdId), { force: true });
   rmSync(sidecarOf(layout, holdId), { force: true });
   syncFolder(layout.spoolHold);
 }
@@ -222,7 +222,7 @@ function spoolIdOfHold(holdId: string): string | null {
 }
 
 function isHeld(layout: HoldFolder, holdId: string): boolean {
-  return spoolIdOfHold(holdId) !== null && existsSync(sealedOf(layout, holdId));
+  return spoolIdOfHold(holdId) !== null && existsSync(heldFileOf(layout, holdId));
 }
 
 function namesIn({ spoolHold }: Holds): string[] {

@@ -24,7 +24,7 @@ import { writeSynced } from './synced-file.ts';
  * Runs concurrently with the write, and must also succeed before the rename. It gets the sealed bytes, or null for a
  * large message, whose file `incoming/<spoolId>.tmp` is complete but not yet synced.
  */
-export type WhileSpooling = (sizeBytes: number, bytes: Uint8Array | null) => Promise<void>;
+export type SpoolingHook = (sizeBytes: number, bytes: Uint8Array | null) => Promise<void>;
 
 /** The spool's header, or one of webmail, which uses the same sealing. */
 export type SealedHeader = SpoolHeader | MessageHeader | SubmissionHeader;
@@ -88,7 +88,7 @@ export class IncomingMail {
   }
 
   /** Rejects with the error of the file system or of `sideTask`, leaving nothing of the message behind. */
-  async commit(header: SealedHeader, sideTask: WhileSpooling | null = null): Promise<void> {
+  async commit(header: SealedHeader, sideTask: SpoolingHook | null = null): Promise<void> {
     const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {
       if (this.#file === null) await this.#writeSmall(header, sideTask);
@@ -107,7 +107,7 @@ export class IncomingMail {
     }
   }
 
-  async #writeSmall(header: SealedHeader, sideTask: WhileSpooling | null): Promise<void> {
+  async #writeSmall(header: SealedHeader, sideTask: SpoolingHook | null): Promise<void> {
     const buffered = this.#buffered;
     this.#buffered = [];
     await endOfTick();
@@ -119,7 +119,7 @@ export class IncomingMail {
   async #finishLarge(
     opening: Promise<FileHandle>,
     header: SealedHeader,
-    sideTask: WhileSpooling | null,
+    sideTask: SpoolingHook | null,
   ): Promise<void> {
     this.#buffer(this.#sealer.end());
     this.#flush();

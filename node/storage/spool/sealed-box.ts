@@ -88,18 +88,18 @@ function agreeWith(recipient: Uint8Array): Agreement {
 }
 
 // Returns a KeyObject, because with raw key bytes Node 24 internally throws and catches an exception, at 15 µs each.
-function keyAndNonce(shared: Uint8Array, front: Uint8Array, recipient: Uint8Array): [KeyObject, Buffer] {
-  const okm = shortHkdf(shared, Buffer.concat([front, recipient]), INFO, KEY_BYTES + NONCE_BYTES);
+function keyAndNonce(shared: Uint8Array, prefix: Uint8Array, recipient: Uint8Array): [KeyObject, Buffer] {
+  const okm = shortHkdf(shared, Buffer.concat([prefix, recipient]), INFO, KEY_BYTES + NONCE_BYTES);
   return [createSecretKey(okm.subarray(0, KEY_BYTES)), okm.subarray(KEY_BYTES)];
 }
 
 export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Array): Buffer {
   const agreed = agreeWith(recipientPublicKey);
   agreed.boxes += 1;
-  const front = Buffer.concat([agreed.ephemeral, pooledRandomBytes(SALT_BYTES)]);
-  const [key, nonce] = keyAndNonce(agreed.shared, front, recipientPublicKey);
+  const prefix = Buffer.concat([agreed.ephemeral, pooledRandomBytes(SALT_BYTES)]);
+  const [key, nonce] = keyAndNonce(agreed.shared, prefix, recipientPublicKey);
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
-  return Buffer.concat([front, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
+  return Buffer.concat([prefix, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
 }
 
 interface Opener {
@@ -156,10 +156,10 @@ export const openWithPrivateKey = (privateKey: KeyObject, box: Uint8Array): Buff
 /** Throws if the secret does not belong to this box, or the box was modified. */
 export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array): Buffer {
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
-  const front = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
-  const [key, nonce] = keyAndNonce(shared, front, recipient);
+  const prefix = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
+  const [key, nonce] = keyAndNonce(shared, prefix, recipient);
   const split = box.length - TAG_BYTES;
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(box.subarray(split));
-  return Buffer.concat([decipher.update(box.subarray(front.length, split)), decipher.final()]);
+  return Buffer.concat([decipher.update(box.subarray(prefix.length, split)), decipher.final()]);
 }

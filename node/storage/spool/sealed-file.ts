@@ -21,7 +21,7 @@ const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const SPACE = 0x20;
 /** The offset of the first chunk in a file from `Sealer`, after the magic, length and box. */
-const BOX_END = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
+const PREAMBLE_BYTES = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
 /** Small files are padded to a multiple of this, so that one can overwrite another without changing its size (spare-files.ts). */
 export const FILE_STEP_BYTES = 4096;
 
@@ -53,7 +53,7 @@ export class Sealer {
   #index = 0;
   #pending: Uint8Array[] = [];
   #pendingBytes = 0;
-  #lateChunks = 0;
+  #reservedHeaderChunks = 0;
 
   /** `recipientPublicKey` is a raw 32-byte X25519 key. */
   constructor(recipientPublicKey: Uint8Array) {
@@ -64,17 +64,17 @@ export class Sealer {
     const json = Buffer.from(JSON.stringify(header));
     const length = Buffer.alloc(4);
     length.writeUInt32BE(json.length);
-    return [...this.#box(), ...this.push(length), ...this.push(json)];
+    return [...this.#preamble(), ...this.push(length), ...this.push(json)];
   }
 
   /** The whole file, padded to a multiple of FILE_STEP_BYTES with white space after the header's JSON. */
   whole(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const mailBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const front = Buffer.allocUnsafe(paddedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
-    front.writeUInt32BE(front.length - 4);
-    json.copy(front, 4);
-    const out = [...this.#box(), ...this.push(front)];
+    const prefix = Buffer.allocUnsafe(paddedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
+    prefix.writeUInt32BE(prefix.length - 4);
+    json.copy(prefix, 4);
+    const out = [...this.#preamble(), ...this.push(prefix)];
     for (const piece of pieces) out.push(...this.push(piece));
     out.push(...this.end());
     return out;
@@ -85,33 +85,33 @@ export class Sealer {
    * Returns the file offset for the output of the first `push`.
    */
   beginLate(headerBytesMax: number): number {
-    this.#lateChunks = Math.ceil((4 + headerBytesMax) / CHUNK_BYTES);
-    this.#index = this.#lateChunks;
-    return BOX_END + this.#lateChunks * (CHUNK_BYTES + TAG_BYTES);
+    this.#reservedHeaderChunks = Math.ceil((4 + headerBytesMax) / CHUNK_BYTES);
+    this.#index = this.#reservedHeaderChunks;
+    return PREAMBLE_BYTES + this.#reservedHeaderChunks * (CHUNK_BYTES + TAG_BYTES);
   }
 
   /** Call once, after `end`. Throws if the header is longer than the size passed to `beginLate`. */
   front(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
-    const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, SPACE);
+    const plain = Buffer.alloc(this.#reservedHeaderChunks * CHUNK_BYTES, SPACE);
     if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} bytes`);
     plain.writeUInt32BE(plain.length - 4);
     json.copy(plain, 4);
-    const out = this.#box();
+    const out = this.#preamble();
     this.#index = 0;
     for (let at = 0; at < plain.length; at += CHUNK_BYTES) {
       out.push(...this.#chunk(plain.subarray(at, at + CHUNK_BYTES), false));
     }
-    this.#lateChunks = 0; // Makes a second call fail, since it would reuse the nonces for different plaintext.
+    this.#reservedHeaderChunks = 0; // Makes a second call fail, since it would reuse the nonces for different plaintext.
     return out;
   }
 
-  #box(): Buffer[] {
-    const box = sealToPublicKey(this.#recipient, this.#key);
+  #preamble(): Buffer[] {
+    const sealedKey = sealToPublicKey(this.#recipient, this.#key);
     const head = Buffer.alloc(6);
     MAGIC.copy(head);
-    head.writeUInt16BE(box.length, 4);
-    return [head, box];
+    head.writeUInt16BE(sealedKey.length, 4);
+    return [head, sealedKey];
   }
 
   /** `bytes` must not be modified afterwards. Returns whole chunks that became ready. */
@@ -156,7 +156,8 @@ export class Sealer {
 function paddedBytes(plainBytes: number): number {
   let padded = plainBytes;
   for (;;) {
-    const remainder = (BOX_END + padded + Math.ceil(padded / CHUNK_BYTES) * TAG_BYTES) % FILE_STEP_BYTES;
+    const remainder =
+      (PREAMBLE_BYTES + padded + Math.ceil(padded / CHUNK_BYTES) * TAG_BYTES) % FILE_STEP_BYTES;
     if (remainder === 0) return padded;
     padded += FILE_STEP_BYTES - remainder;
   }
@@ -170,31 +171,31 @@ export interface OpenedFile<H> {
 }
 
 /** Opens a sealed file and reads the box at its start. */
-function readBox(path: string): { fd: number; box: Buffer } {
+function readSealedKey(path: string): { fd: number; box: Buffer } {
   const fd = openSync(path, 'r');
-  const front = Buffer.allocUnsafe(BOX_END); // One read suffices for a box of the usual size.
-  const frontBytes = readSync(fd, front, 0, BOX_END, 0);
-  if (frontBytes < 6 || !front.subarray(0, 4).equals(MAGIC)) {
+  const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a box of the usual size.
+  const prefixBytes = readSync(fd, prefix, 0, PREAMBLE_BYTES, 0);
+  if (prefixBytes < 6 || !prefix.subarray(0, 4).equals(MAGIC)) {
     closeSync(fd);
     throw new SealedFileError('not a sealed file');
   }
-  if (6 + front.readUInt16BE(4) === frontBytes) return { fd, box: front.subarray(6, frontBytes) };
-  const box = Buffer.alloc(front.readUInt16BE(4));
-  if (readSync(fd, box, 0, box.length, 6) !== box.length) {
+  if (6 + prefix.readUInt16BE(4) === prefixBytes) return { fd, box: prefix.subarray(6, prefixBytes) };
+  const sealedKey = Buffer.alloc(prefix.readUInt16BE(4));
+  if (readSync(fd, sealedKey, 0, sealedKey.length, 6) !== sealedKey.length) {
     closeSync(fd);
     throw new SealedFileError('sealed file is truncated');
   }
-  return { fd, box };
+  return { fd, box: sealedKey };
 }
 
 /** Opens a file whose key `openBox` recovers from its box. The header is read and checked at once. */
 export async function openSealedFile<H>(
   path: string,
-  openBox: (box: Uint8Array) => Promise<Uint8Array>,
+  unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
 ): Promise<OpenedFile<H>> {
-  const { fd, box } = readBox(path);
+  const { fd, box: sealedKey } = readSealedKey(path);
   try {
-    const reader = new ChunkReader(fd, 6 + box.length, await openBox(box));
+    const reader = new ChunkReader(fd, 6 + sealedKey.length, await unsealKey(sealedKey));
     const headerLength = reader.range(0, 4).readUInt32BE(0);
     if (headerLength > reader.plainBytes - 4) throw new SealedFileError('header longer than file');
     const header = JSON.parse(reader.range(4, 4 + headerLength).toString('utf8')) as H;

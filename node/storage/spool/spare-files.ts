@@ -42,14 +42,14 @@ function spareName(sizeBytes: number, serial: string): string {
   return `${Math.ceil(sizeBytes / FILE_STEP_BYTES)}-${serial}`;
 }
 
-export interface SpareKeeper {
+export interface FileRecycler {
   /** Turns a closed file into a spare, or deletes it. Rejects if the file still exists afterwards. */
   end(path: string): Promise<void>;
   stop(): void;
 }
 
 /** Deletes the spares of any earlier run. */
-export function keepSpares(folder: string): SpareKeeper {
+export function fileRecycler(folder: string): FileRecycler {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) rmSync(join(folder, name), { force: true });
   const run = Date.now().toString(36);
@@ -67,7 +67,7 @@ export function keepSpares(folder: string): SpareKeeper {
   }, IDLE_MS);
   timer.unref();
 
-  function hasRoom(): boolean {
+  function hasFreeSlot(): boolean {
     if (freeSlots > 0) return true;
     const nowMs = performance.now();
     if (nowMs - listedAtMs < FULL_RECHECK_MS) return false;
@@ -76,8 +76,8 @@ export function keepSpares(folder: string): SpareKeeper {
     return freeSlots > 0;
   }
 
-  function toSpares(path: string): boolean {
-    if (!hasRoom()) return false;
+  function recycle(path: string): boolean {
+    if (!hasFreeSlot()) return false;
     const sizeBytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (sizeBytes === 0 || sizeBytes > SPARE_BYTES_MAX) return false;
     try {
@@ -91,7 +91,7 @@ export function keepSpares(folder: string): SpareKeeper {
 
   return {
     async end(path) {
-      if (toSpares(path)) return;
+      if (recycle(path)) return;
       // Asynchronous, because deleting a large file can block for milliseconds.
       await unlink(path).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT') throw error;

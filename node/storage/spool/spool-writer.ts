@@ -16,7 +16,7 @@
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { FolderSync } from './folder-sync.ts';
-import { IncomingMail, type SealedHeader, type SpoolFolders, type WhileSpooling } from './incoming-mail.ts';
+import { IncomingMail, type SealedHeader, type SpoolFolders, type SpoolingHook } from './incoming-mail.ts';
 import { SpareFiles } from './spare-files.ts';
 import type { SpoolPublicKey } from './spool-public-key.ts';
 
@@ -86,7 +86,7 @@ export class SpoolWriter {
   async commit(
     mail: IncomingMail,
     header: SealedHeader,
-    sideTask: WhileSpooling | null = null,
+    sideTask: SpoolingHook | null = null,
   ): Promise<void> {
     if (this.#broken) {
       mail.abort();

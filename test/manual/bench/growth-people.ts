@@ -1,5 +1,5 @@
 /** P27: a message at a gateway with 1,000 to 100,000 users and as many external certificates. */
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { PARTNER } from './bench-gateway.ts';
@@ -13,7 +13,7 @@ const MAILS = 400;
 
 const addressOfPerson = (n: number): string => `person-${n}@example.org`;
 
-function enrolment(n: number): Draft {
+function enrolment(n: number): NewEvent {
   const address = addressOfPerson(n);
   const person = { address, name: `Person ${n}`, language: 'en', at: Date.now() } as const;
   const event = encodeEvent(personDecider, { type: 'PersonEnrolled', ...person });

@@ -1,6 +1,6 @@
 /** The gateway for P27. The sender address selects the protection, so that one gateway serves all kinds of message. */
 import { randomUUID } from 'node:crypto';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
@@ -44,7 +44,7 @@ export async function record(
   { layout }: Gateway,
   from: number,
   to: number,
-  draftOf: (n: number) => Draft,
+  draftOf: (n: number) => NewEvent,
 ): Promise<void> {
   const ledger = ledgerClient(layout.ledgerSocket);
   for (let n = from; n < to; ) {
@@ -58,7 +58,7 @@ export async function record(
   ledger.close();
 }
 
-export const byOperator = (): Pick<Draft, 'id' | 'atMs' | 'actor' | 'reason'> => ({
+export const byOperator = (): Pick<NewEvent, 'id' | 'atMs' | 'actor' | 'reason'> => ({
   id: randomUUID(),
   atMs: Date.now(),
   actor: 'operator/bench',

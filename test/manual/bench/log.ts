@@ -11,7 +11,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeRecord, encodeCanonical, recordOf } from '#consensus/event-codec.ts';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { testKeys, testSigner } from '../../support/consensus/scratch-log.ts';
 import { type BenchRow, rowOf } from './bench-row.ts';
@@ -51,7 +51,7 @@ function open(folder: string): Promise<LevelEventLog> {
   return LevelEventLog.open({ folder, clusterId, signer: testSigner, keys: testKeys });
 }
 
-function draftOf(n: number): Draft {
+function draftOf(n: number): NewEvent {
   const payload = JSON.stringify({
     address: `person-${n % 5000}@example.org`,
     fingerprint: createHash('sha256').update(String(n)).digest('hex'),

@@ -3,7 +3,7 @@
  * random numbers, because nothing is encrypted to them and generating real ones would take hours.
  */
 import { createHash, randomBytes, sign } from 'node:crypto';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
@@ -77,7 +77,7 @@ export function partnerCertificate(n: number, issuer: Made, nowMs: number): X509
 }
 
 /** As in an administrator's bulk import. */
-export function arrivalOf(certificate: X509Certificate, atMs: number): Draft {
+export function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
   const facts = factsOfCertificate(certificate, null);
   const event = { type: 'CertificateImported', origin: 'operator', ...facts, at: atMs } as const;
   const stream = certificateStream(certificate.sha256);

@@ -1,7 +1,7 @@
 /** Three real etcd members, with one gateway's replicated log on top of them and a bare etcd client that uses separate keys. */
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { EtcdMembers } from '../../support/consensus/etcd/etcd-members.ts';
 import { ScratchCluster } from '../../support/consensus/replicated/scratch-cluster.ts';
@@ -24,7 +24,7 @@ export async function replicatedSide(first = 0): Promise<ReplicatedSide> {
   const etcd = await EtcdMembers.start({ count: 3 });
   const cluster = await ScratchCluster.form();
   const quorum = etcd.quorum({ first });
-  await formLog(quorum, { clusterId: CLUSTER, generation: 1 }, EMPTY);
+  await initialiseLog(quorum, { clusterId: CLUSTER, generation: 1 }, EMPTY);
   const { log } = await cluster.join({ quorum, timing: {} });
   return {
     etcd,

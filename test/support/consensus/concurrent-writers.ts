@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Draft, EventLog, LogError, StoredEvent } from '#consensus/event-log.ts';
+import type { EventLog, LogError, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { all, draft } from './scratch-log.ts';
 
 const SEED = 20_261_123;
@@ -33,7 +33,7 @@ const writers = fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), {
 });
 
 interface Told {
-  readonly batch: readonly Draft[];
+  readonly batch: readonly NewEvent[];
   readonly first: bigint;
 }
 

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LogClock } from '#consensus/checkpoints.ts';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { LevelLogOptions } from '#consensus/level-log.ts';
 import { type KeyRing, signerOf } from '#consensus/signing.ts';
@@ -52,7 +52,7 @@ export async function withLog(run: (log: LevelEventLog, folder: string) => Promi
   }
 }
 
-export function draft(stream: string, overrides: Partial<Draft> = {}): Draft {
+export function draft(stream: string, overrides: Partial<NewEvent> = {}): NewEvent {
   return {
     id: randomUUID(),
     stream,

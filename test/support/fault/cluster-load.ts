@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
+import type { ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ScratchCluster } from '../cluster/run-cluster.ts';
@@ -95,7 +95,7 @@ export class ClusterLoad {
     for (let n = 0; goesOn(); n += 1) {
       const isShared = n % 4 === 3;
       const stream = isShared ? SHARED_STREAM : `${OWN_STREAM}${randomUUID()}`;
-      const expect: Expect = isShared ? { stream, version: this.#versionKnown } : 'any';
+      const expect: ExpectedVersion = isShared ? { stream, version: this.#versionKnown } : 'any';
       const batch = Array.from({ length: 1 + (n % 3) }, () => draftOf(stream));
       const told = this.history.call(batch, expect);
       await this.#append(ledger, told, goesOn);
@@ -156,7 +156,7 @@ export class ClusterLoad {
   }
 }
 
-export function draftOf(stream: string): Draft {
+export function draftOf(stream: string): NewEvent {
   return {
     id: randomUUID(),
     stream,

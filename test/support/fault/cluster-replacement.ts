@@ -3,7 +3,7 @@
  * show its progress.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Draft } from '#consensus/event-log.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -45,7 +45,7 @@ export async function fillLog({ layout }: Gateway, events: number): Promise<void
 }
 
 /** False if the cluster was too busy; retry with the same IDs. */
-async function recorded(ledger: Pick<LedgerPort, 'append'>, batch: readonly Draft[]): Promise<boolean> {
+async function recorded(ledger: Pick<LedgerPort, 'append'>, batch: readonly NewEvent[]): Promise<boolean> {
   try {
     await ledger.append(batch, 'any');
     return true;

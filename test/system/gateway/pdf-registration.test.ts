@@ -15,7 +15,7 @@ import { openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { registerPartner } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { draftOf } from '#node/storage/ledger/execute.ts';
+import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { type PdfPartner, pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
@@ -158,7 +158,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     const stream = pdfInvitationStream(alice, eva);
     const ended = { type: 'PdfInvitationExpired', at: Date.now() } as const;
     const meta = { requestId: 'end', actor: 'node/test', reason: 'test', atMs: ended.at };
-    await ledger.append([draftOf(pdfInvitationDecider, stream, ended, meta, 0)], { stream, version: 1 });
+    await ledger.append([toNewEvent(pdfInvitationDecider, stream, ended, meta, 0)], { stream, version: 1 });
     const report = await gateway.arrival(
       alice,
       (m) => m.text.includes('multipart/report') && m.text.includes(id),

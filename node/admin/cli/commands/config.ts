@@ -9,7 +9,7 @@ import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-fi
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import {
   arg,
@@ -98,7 +98,7 @@ export const commands: Commands = {
     run(context, { name, value, file, ...options }) {
       if ((value === undefined) === (file === undefined))
         throw new UsageError('give either a VALUE or --file');
-      return changeSetting(context, { name, value: value ?? readWrittenText(String(file)).text }, options);
+      return changeSetting(context, { name, value: value ?? readConfigText(String(file)).text }, options);
     },
   }),
 

@@ -2,7 +2,7 @@
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import {
   arg,
   type Commands,
@@ -85,7 +85,7 @@ export const commands: Commands = {
     async run({ api, print }, { file, force, dryRun, reason }) {
       const setRules = api.door.setRules; // legacy name
       const result = await setRules.mutate({
-        source: readWrittenText(file).text,
+        source: readConfigText(file).text,
         dryRun,
         anyway: force,
         reason: dryRun ? 'dry run' : need(reason, 'reason'),
@@ -133,7 +133,7 @@ export const commands: Commands = {
         sender: from === '<>' ? '' : from,
         recipient: to,
         isSecure: tls,
-        source: file === undefined ? undefined : readWrittenText(file).text,
+        source: file === undefined ? undefined : readConfigText(file).text,
       });
       print(
         results,

@@ -7,7 +7,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import {
   arg,
   type Commands,
@@ -70,7 +70,7 @@ export const commands: Commands = {
     args: { file: arg('FILE') },
     options: { dryRun: flag('Only validate the file; warnings count as errors'), organisation },
     async run({ api, print }, { file, dryRun, organisation }) {
-      const { text: source, lossIn } = readWrittenText(file);
+      const { text: source, lossIn } = readConfigText(file);
       const yaml = readYaml(source);
       const loss = lossIn('value' in yaml ? yaml.value : null);
       if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);

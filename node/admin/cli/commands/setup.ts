@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import { arg, type Commands, command, dryRunOptions, flag, need, option, required } from '../core/command.ts';
 import { flatten, indent } from '../core/output.ts';
 import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './config.ts';
@@ -51,7 +51,7 @@ export const commands: Commands = {
     details: 'Nothing changes until `setup apply`. See docs/install/first-run.md.',
     args: { file: arg('FILE') },
     async run({ api, print }, { file }) {
-      const yaml = readYaml(readWrittenText(file).text);
+      const yaml = readYaml(readConfigText(file).text);
       if ('problems' in yaml)
         throw new CommandFailed(
           yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),

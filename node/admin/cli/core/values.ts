@@ -7,7 +7,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/written-text.ts';
 import { option, required, UsageError, type ValueType } from './command.ts';
 
 export const valueType = <Value>(
@@ -120,7 +120,7 @@ export const base64File = valueType('FILE', (path) => ({ base64: readBase64(path
 /** The content is validated by the gateway. */
 export const yamlFile = <Value>() =>
   valueType('FILE', (path) => {
-    const { text, lossIn } = readWrittenText(path);
+    const { text, lossIn } = readConfigText(path);
     const yaml = readYaml(text);
     if ('problems' in yaml)
       throw new UsageError(

@@ -19,7 +19,7 @@ const EXTENSION = '.crt';
 const folderOf = (cluster: string): string => join(cluster, 'former');
 
 /** Call before replacing this gateway's certificate. Saves it if its CA is not `issuer`. */
-export function keepFormer(cluster: string, issuer: X509Certificate): void {
+export function saveFormerCertificate(cluster: string, issuer: X509Certificate): void {
   const pem = readTextIfExists(certificateFile(cluster, 'gateway'));
   const trusted = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
   const former = pem === null ? null : issuerAmong(trusted, new X509Certificate(pem));

@@ -17,7 +17,7 @@ import {
 } from '#node/formats/crypto/x509/issue-node-certificate.ts';
 import type { KeysPort, NodeAuthorityName } from '#node/pki/keys/port.ts';
 
-const AUTHORITY_DAYS = 3652; // Ten years. Renewed with a new generation or on command.
+const CA_VALIDITY_DAYS = 3652; // Ten years. Renewed with a new generation or on command.
 const CERTIFICATE_DAYS = 730; // The gateway renews them itself two months before they expire.
 
 export type AuthorityKeys = Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'>;
@@ -36,7 +36,7 @@ export async function makeAuthority(
     {
       commonName: `${authority} ${series} ${clusterId}`,
       publicKey: await keys.nodeAuthorityKey({ authority, series }),
-      validityDays: AUTHORITY_DAYS,
+      validityDays: CA_VALIDITY_DAYS,
       atMs,
     },
     signerOf(keys, authority, series),

@@ -11,7 +11,7 @@ import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membershi
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { keepFormer } from './former-certificates.ts';
+import { saveFormerCertificate } from './former-certificates.ts';
 import { type AuthorityKeys, authorityOf, issueCertificates } from './issue-certificates.ts';
 import {
   certificateFile,
@@ -36,7 +36,7 @@ export async function renewOwnCertificates(
   const isFresh = expiresAtMs !== null && expiresAtMs - atMs > RENEW_BEFORE_MS;
   const trustChanged = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
   if (isFresh && areIssuedBy(cluster, names, authorities)) return trustChanged;
-  keepFormer(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
+  saveFormerCertificate(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
   const publicKeys = ensureNodeKeys(cluster, names);
   const hosts = hostsOfMember(self.node, self);
   writeCertificates(cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));

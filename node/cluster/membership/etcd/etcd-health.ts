@@ -3,7 +3,7 @@
  * report it unusable, as happens with a copied, restored or torn data directory.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
-import { brokenData, lastLogLines } from './etcd-process.ts';
+import { corruptionMessage, lastLogLines } from './etcd-process.ts';
 
 const STABLE_AFTER_MS = 10_000; // An etcd that panics on its data does so right after starting.
 const BROKEN_EXITS = 2; // etcd may repair a torn write itself on the next start.
@@ -39,7 +39,7 @@ export class EtcdHealth {
 
   /** Call when etcd is seen not running. Takes the cause from its log, unless it was never started. */
   ended(folder: string): void {
-    const broken = this.#wasStarted ? brokenData(folder) : null;
+    const broken = this.#wasStarted ? corruptionMessage(folder) : null;
     this.#brokenExits = broken === null ? 0 : this.#brokenExits + 1;
     const cause = this.#wasStarted ? (broken ?? lastLogLines(folder)) : '';
     if (cause !== '' && cause !== this.#fault) this.#log.warn({ etcd: cause }, 'etcd has ended');

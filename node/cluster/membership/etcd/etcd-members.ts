@@ -9,7 +9,7 @@ import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
 import type { Member } from '#consensus/etcd/cluster-messages.ts';
 import type { MemberAddress } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { admitAdministrator, dismissGateway } from '#consensus/etcd/gateway-access.ts';
+import { grantAdministratorAccess, revokeGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
@@ -31,7 +31,7 @@ interface DesiredMembers {
 
 export class EtcdMembers {
   readonly #ports: EtcdMembersPorts;
-  readonly #dismissed = new Set<string>();
+  readonly #revokedNodes = new Set<string>();
   readonly #administrators = new Set<string>();
   /** When each learner was first seen here, by peer address. */
   readonly #learners = new Map<string, number>();
@@ -56,7 +56,7 @@ export class EtcdMembers {
     else await addWitness(administration, desired.members, members);
     const voting = members.filter((member) => !member.learner);
     const complete = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
-    const surplus = firstSurplus(members, peers, desired.members);
+    const surplus = nextMemberToRemove(members, peers, desired.members);
     // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
     // and etcd adds nobody while it is listed.
     if (surplus && (complete || (await isDead(administration, surplus, desired.members)))) {
@@ -64,10 +64,10 @@ export class EtcdMembers {
       this.#ports.log.info({ member: surplus.name }, 'removed from the voters');
     }
     for (const node of desired.removed) {
-      if (this.#dismissed.has(node)) continue;
-      await dismissGateway(administration, node);
+      if (this.#revokedNodes.has(node)) continue;
+      await revokeGatewayAccess(administration, node);
       await this.#ports.endLease(node);
-      this.#dismissed.add(node);
+      this.#revokedNodes.add(node);
     }
   }
 
@@ -78,7 +78,7 @@ export class EtcdMembers {
   ): Promise<void> {
     for (const { node, role } of members) {
       if (role !== 'voter' || this.#administrators.has(node)) continue;
-      await admitAdministrator(administration, node);
+      await grantAdministratorAccess(administration, node);
       this.#administrators.add(node);
     }
   }
@@ -108,14 +108,14 @@ export class EtcdMembers {
 }
 
 /** Picks removed members before demoted ones, since the removed may be dead and cannot help the quorum for the next removal. */
-function firstSurplus(
+function nextMemberToRemove(
   members: readonly Member[],
   voting: ReadonlySet<string>,
-  known: readonly ClusterMemberState[],
+  knownMembers: readonly ClusterMemberState[],
 ): Member | null {
   const surplus = members.filter(({ peerUrls }) => !peerUrls.some((peer) => voting.has(peer)));
   const isKnown = ({ peerUrls }: Member): boolean =>
-    known.some(({ etcdPeer }) => peerUrls.includes(etcdPeer));
+    knownMembers.some(({ etcdPeer }) => peerUrls.includes(etcdPeer));
   return surplus.find((member) => !isKnown(member)) ?? surplus[0] ?? null;
 }
 
@@ -123,9 +123,9 @@ function firstSurplus(
 async function isDead(
   administration: EtcdAdministration,
   { peerUrls, clientUrls, learner }: Member,
-  known: readonly ClusterMemberState[],
+  knownMembers: readonly ClusterMemberState[],
 ): Promise<boolean> {
-  if (learner || known.some(({ etcdPeer }) => peerUrls.includes(etcdPeer))) return false;
+  if (learner || knownMembers.some(({ etcdPeer }) => peerUrls.includes(etcdPeer))) return false;
   const [clientUrl] = clientUrls;
   if (clientUrl === undefined) return true; // It has never started.
   return administration.status(endpointOf(clientUrl)).then(
@@ -137,10 +137,10 @@ async function isDead(
 /** The members as the etcd command line needs them, named by node id. etcd has no name for a member that has not started yet. */
 export function namedMembers(
   members: readonly Member[],
-  known: readonly Pick<ClusterMemberState, 'node' | 'etcdPeer'>[],
+  knownMembers: readonly Pick<ClusterMemberState, 'node' | 'etcdPeer'>[],
 ): (MemberAddress & { readonly learner: boolean })[] {
   return members.map(({ name, peerUrls: [peerUrl = ''], learner }) => {
-    const member = known.find(({ etcdPeer }) => etcdPeer === peerUrl);
+    const member = knownMembers.find(({ etcdPeer }) => etcdPeer === peerUrl);
     return { name: member?.node ?? name, peerUrl, learner };
   });
 }
@@ -149,10 +149,10 @@ export function namedMembers(
 async function addWitness(
   administration: EtcdAdministration,
   desired: readonly ClusterMemberState[],
-  known: readonly Member[],
+  knownMembers: readonly Member[],
 ): Promise<void> {
   const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
-    known.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
+    knownMembers.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
   const waiting = desired.find((member) => member.role === 'witness' && !isKnown(member));
   // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
   const ready = desired.filter(({ role }) => role === 'voter').every(isKnown);

@@ -79,7 +79,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
 }
 
 /** The shell execs etcd, so it knows the pid in advance. It adds the start time in the form that `startTimeOf` reads. */
-const AS_UNIT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_FILE}.tmp && mv ${PID_FILE}.tmp ${PID_FILE} && exec "$@" >>${LOG_FILE} 2>&1 3<&-`;
+const UNIT_START_SCRIPT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_FILE}.tmp && mv ${PID_FILE}.tmp ${PID_FILE} && exec "$@" >>${LOG_FILE} 2>&1 3<&-`;
 
 async function startUnit({ folder, binary, line, environment }: EtcdCommand): Promise<number> {
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
@@ -87,7 +87,7 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
     ...variables,
     'sh',
     '-c',
-    AS_UNIT,
+    UNIT_START_SCRIPT,
     folder,
     binary,
     ...line,
@@ -96,9 +96,9 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
   for (const endMs = performance.now() + UNIT_START_MS; performance.now() < endMs; ) {
     // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
     // the previous one is still exiting, so keep retrying.
-    const call = connectToUnit('etcd').on('error', () => {});
+    const connection = connectToUnit('etcd').on('error', () => {});
     await pause(POLL_MS);
-    call.destroy();
+    connection.destroy();
     const [pid] = readOrEmpty(join(folder, PID_FILE)).split(' ');
     if (pid) return Number(pid);
   }
@@ -127,7 +127,7 @@ export function lastLogLines(folder: string): string {
  * Returns etcd's message if it last exited because its data is unusable: torn by a machine crash, or older than what it
  * acknowledged to the others, as in a copied or restored directory. Otherwise returns null.
  */
-export function brokenData(folder: string): string | null {
+export function corruptionMessage(folder: string): string | null {
   const lines = readOrEmpty(join(folder, LOG_FILE)).slice(-LOG_TAIL_CHARS).trimEnd().split('\n').reverse();
   for (const line of lines) {
     if (/"msg":"starting etcd server"/.test(line)) return null; // Earlier lines belong to a previous run.

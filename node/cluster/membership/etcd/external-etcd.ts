@@ -15,14 +15,14 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { describeExternalEtcd, type ExternalSettings } from './external-settings.ts';
 
 const TIMEOUT_MS = 10_000; // Allows for an election.
-const NAMED_KEYS = 3; // Enough to show who owns them.
+const EXAMPLE_KEYS_MAX = 3; // Enough to show who owns them.
 const SCANNED_KEYS = 1000; // An interrupted init leaves only three keys.
-const FIRST = 'gen1/';
+const FIRST_GENERATION_PREFIX = 'gen1/';
 /** The whole prefix. No text key sorts after the last code point. */
-const EVERYTHING = { key: '', end: '\u{10ffff}' };
+const ALL_KEYS = { key: '', end: '\u{10ffff}' };
 /** A revision that no key can have. */
-const NEVER = (1n << 62n) - 1n;
-const TIMED = { timeoutMs: TIMEOUT_MS };
+const IMPOSSIBLE_REVISION = (1n << 62n) - 1n;
+const CALL_OPTIONS = { timeoutMs: TIMEOUT_MS };
 
 /** Throws ClusterError unless this gateway's settings name an external etcd. */
 export function externalSettings({ cluster }: Settings): ExternalSettings {
@@ -63,12 +63,12 @@ function fileOf(name: string, path: string): string {
  * Checks before forming a cluster that etcd is reachable, that this gateway can read and write under the prefix, and
  * that it holds nothing but leftovers of this gateway's earlier attempt. Changes nothing. Rejects with ClusterError.
  */
-export async function examineForInit(settings: ExternalSettings, clusterId: string): Promise<void> {
+export async function checkBeforeInit(settings: ExternalSettings, clusterId: string): Promise<void> {
   await withChecks(settings, async (keys) => {
-    const { values } = await keys.range({ ...EVERYTHING, limit: SCANNED_KEYS, keysOnly: true }, TIMED);
-    const foreign = values.map(({ key }) => key).filter((key) => !key.startsWith(FIRST));
+    const { values } = await keys.range({ ...ALL_KEYS, limit: SCANNED_KEYS, keysOnly: true }, CALL_OPTIONS);
+    const foreign = values.map(({ key }) => key).filter((key) => !key.startsWith(FIRST_GENERATION_PREFIX));
     if (foreign.length > 0) throw foreignKeys(settings, foreign);
-    const owner = await ownerOf(keys, FIRST);
+    const owner = await ownerOf(keys, FIRST_GENERATION_PREFIX);
     if (owner !== clusterId && values.length > 0) {
       throw owner ? otherCluster(settings, owner) : foreignKeys(settings, [values[0]!.key]);
     }
@@ -76,9 +76,9 @@ export async function examineForInit(settings: ExternalSettings, clusterId: stri
 }
 
 /** Checks before joining that the prefix holds data and that this gateway can write there. Changes nothing. */
-export async function examineForJoin(settings: ExternalSettings): Promise<void> {
+export async function checkBeforeJoin(settings: ExternalSettings): Promise<void> {
   await withChecks(settings, async (keys) => {
-    if ((await keys.range({ ...EVERYTHING, limit: 1, keysOnly: true }, TIMED)).values.length > 0) return;
+    if ((await keys.range({ ...ALL_KEYS, limit: 1, keysOnly: true }, CALL_OPTIONS)).values.length > 0) return;
     throw refused(
       settings,
       'no cluster data found. Do the endpoints and prefix match those of the other gateways?',
@@ -113,13 +113,13 @@ async function withChecks<T>(
 
 /** etcd checks permissions before the comparison, which always fails, so nothing is written. */
 async function checkWriteAccess(keys: KeyValueQuorum): Promise<void> {
-  const key = FIRST + META;
+  const key = FIRST_GENERATION_PREFIX + META;
   const success = [{ type: 'put' as const, key, value: new Uint8Array() }];
-  await keys.txn({ compare: [{ key, modRevision: NEVER }], success }, TIMED);
+  await keys.txn({ compare: [{ key, modRevision: IMPOSSIBLE_REVISION }], success }, CALL_OPTIONS);
 }
 
 async function ownerOf(keys: KeyValueQuorum, folder: string): Promise<string | null> {
-  const [meta] = (await keys.range({ key: folder + META }, TIMED)).values;
+  const [meta] = (await keys.range({ key: folder + META }, CALL_OPTIONS)).values;
   return (meta && decodeMeta(meta.value)?.clusterId) ?? null;
 }
 
@@ -128,10 +128,10 @@ function refused(settings: ExternalSettings, reason: string): ClusterError {
 }
 
 function foreignKeys(settings: ExternalSettings, keys: readonly string[]): ClusterError {
-  const named = keys.slice(0, NAMED_KEYS).map((key) => JSON.stringify(settings.prefix + key));
+  const examples = keys.slice(0, EXAMPLE_KEYS_MAX).map((key) => JSON.stringify(settings.prefix + key));
   return refused(
     settings,
-    `this prefix contains foreign keys (${named.join(', ')}). They were left as they are. Give the cluster ` +
+    `this prefix contains foreign keys (${examples.join(', ')}). They were left as they are. Give the cluster ` +
       'a prefix of its own (cluster.external.prefix).',
   );
 }

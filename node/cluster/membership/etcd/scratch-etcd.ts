@@ -13,7 +13,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { commandLine, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
-import { commitOfAll } from '#consensus/etcd/write-ahead-log.ts';
+import { commitRecordFor } from '#consensus/etcd/write-ahead-log.ts';
 import type { NodeAuthorities } from '#domain/cluster/authority-renewal.ts';
 import {
   type AuthorityKeys,
@@ -50,13 +50,13 @@ export interface ScratchPorts extends EtcdLocation {
 /** `engine` is the directory of a stopped member. Rejects if it cannot be copied or started, or if `use` rejects. */
 export async function readScratchCopy<T>(
   ports: ScratchPorts,
-  engine: string,
+  memberFolder: string,
   use: (quorum: EtcdQuorum) => Promise<T>,
 ): Promise<T> {
   const folder = join(ports.layout.etcd, FOLDER);
   await discard(folder); // An interrupted attempt may have left one running.
   try {
-    await copyData(engine, folder);
+    await copyData(memberFolder, folder);
     if (ports.uncommitted) await commitAll(join(folder, 'data', 'member', 'wal'));
     return await readAt(ports, folder, use);
   } finally {
@@ -69,8 +69,8 @@ async function discard(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-async function copyData(engine: string, folder: string): Promise<void> {
-  const from = join(engine, 'data');
+async function copyData(memberFolder: string, folder: string): Promise<void> {
+  const from = join(memberFolder, 'data');
   await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   const { bavail, bsize } = await statfs(folder);
   const bytes = await bytesOf(from);
@@ -88,7 +88,7 @@ async function commitAll(folder: string): Promise<void> {
   const newest = segments.at(-1);
   if (newest === undefined) return;
   const path = join(folder, newest);
-  const found = commitOfAll(await readFile(path));
+  const found = commitRecordFor(await readFile(path));
   if (!found) return;
   await truncate(path, found.offset);
   await appendFile(path, found.octets);

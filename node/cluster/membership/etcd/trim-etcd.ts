@@ -48,20 +48,20 @@ export async function trimEtcd(
   ports: TrimPorts,
   administration: EtcdAdministration,
   members: readonly ClusterMemberState[],
-  own: string,
+  ownAddress: string,
 ): Promise<void> {
   const { log, settings } = ports;
   const { quotaBytes } = settings.cluster.etcd;
   const voting = members.filter(votes);
   const addresses = voting.map(({ etcdClient }) => endpointOf(etcdClient));
-  const before = await administration.status(own);
+  const before = await administration.status(ownAddress);
   const isFull = (await administration.alarms()).some(({ kind }) => kind === 'no-space');
   if (!(isFull ? before.leader === before.memberId : await ports.leads(TRIM_JOB))) return;
   // Reclaim space first, so that the floor can be written again.
   if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'etcd was full');
   const root = ports.root();
   try {
-    const fence = isFull ? {} : { fence: await lockOf(root) };
+    const fence = isFull ? {} : { fence: await trimLockFence(root) };
     const report = await trimLog({ ...trimRules(ports, root, members), ...fence, compact: true });
     if (report.removed > 0) {
       log.info({ floor: String(report.floor), removed: report.removed }, 'etcd trimmed');
@@ -69,13 +69,13 @@ export async function trimEtcd(
   } finally {
     root.close();
   }
-  const { dbBytes, dbInUseBytes } = await administration.status(own);
+  const { dbBytes, dbInUseBytes } = await administration.status(ownAddress);
   if (dbBytes < quotaBytes * LARGE_FRACTION || dbInUseBytes > dbBytes * DEFRAGMENT_FRACTION) return;
   log.info(await reclaimSpace(administration, addresses, quotaBytes), 'etcd space reclaimed');
 }
 
 /** A fencing comparison that makes every step fail once another gateway has taken the lock. */
-export async function lockOf(root: KeyValueQuorum): Promise<Compare> {
+export async function trimLockFence(root: KeyValueQuorum): Promise<Compare> {
   const [found] = (await root.range({ key: LOCK }, { timeoutMs: TXN_MS })).values;
   if (!found) throw new QuorumError('unavailable', 'the trim lock has expired');
   return { key: LOCK, createRevision: found.createRevision };

@@ -17,9 +17,13 @@ import {
 import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
-import { fromText, joinResponseSchema, toText } from '#node/cluster/membership/join-protocol.ts';
-import { READMITTED, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
+import {
+  decodeCertificates,
+  encodeCertificates,
+  joinResponseSchema,
+} from '#node/cluster/membership/join-protocol.ts';
+import { READMISSION_CERTIFICATES, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -49,7 +53,9 @@ export async function adoptGeneration(
 ): Promise<ClusterFile | 'removed' | null> {
   const request: ReadmitRequest = {
     v: 1,
-    publicKeys: toText(ensureNodeKeys(layout.cluster, READMITTED)) as ReadmitRequest['publicKeys'],
+    publicKeys: encodeCertificates(
+      ensureNodeKeys(layout.cluster, READMISSION_CERTIFICATES),
+    ) as ReadmitRequest['publicKeys'],
     head: { position: String(head.position), hash: Buffer.from(head.hash).toString('hex') },
   };
   const body = Buffer.from(JSON.stringify(request));
@@ -60,8 +66,8 @@ export async function adoptGeneration(
     if (response?.status !== 200) continue;
     const { answer: admission, onChain } = responseSchema.parse(JSON.parse(response.body.toString('utf8')));
     await stopEtcd(etcdFolder(layout, file.generation), STOP_MS);
-    setEtcdAside(layout, file.generation);
-    writeCertificates(layout.cluster, fromText(admission.certificates));
+    archiveEtcdData(layout, file.generation);
+    writeCertificates(layout.cluster, decodeCertificates(admission.certificates));
     writeAuthorities(layout.cluster, admission.authorities, admission.alsoTrusted);
     const aside = onChain
       ? null
@@ -79,15 +85,15 @@ export async function adoptGeneration(
 }
 
 /** Moves the old log to the directory named in the cluster file. Does nothing if that already exists. */
-export function moveLogAside({ ledger }: Layout, { aside }: ClusterFile): void {
+export function archiveDivergedLog({ ledger }: Layout, { aside }: ClusterFile): void {
   if (!aside || existsSync(aside.folder)) return;
-  const created = `${aside.folder}.part`;
-  mkdirSync(created, { recursive: true, mode: FOLDER_MODE });
+  const temporaryFolder = `${aside.folder}.part`;
+  mkdirSync(temporaryFolder, { recursive: true, mode: FOLDER_MODE });
   for (const name of ['log', 'head', 'open', 'snapshots']) {
     const path = join(ledger, name);
-    if (existsSync(path)) renameSync(path, join(created, name));
+    if (existsSync(path)) renameSync(path, join(temporaryFolder, name));
   }
-  renameSync(created, aside.folder);
+  renameSync(temporaryFolder, aside.folder);
   syncFolder(join(aside.folder, '..'));
   syncFolder(ledger);
 }

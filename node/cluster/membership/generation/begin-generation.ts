@@ -9,10 +9,10 @@
  * writes. The old data is only read (scratch-etcd.ts), and verified like any other events.
  */
 
-import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
+import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { checkedEvent } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { verifySignature } from '#consensus/signing.ts';
 import {
   alsoTrusted,
@@ -48,17 +48,17 @@ import {
   startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
-import { etcdSetAside, setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type GatherPorts, gatherFromEtcd, gatherFromGateways } from './gather-survivors.ts';
-import { carrySpools } from './known-spools.ts';
+import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from './gather-survivors.ts';
+import { restoreSpoolClaims } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
-import { generationOf } from './newer-generation.ts';
+import { queryGeneration } from './newer-generation.ts';
 
 const STOP_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 
-export interface GenerationPorts extends EtcdLocation, GatherPorts {
+export interface GenerationPorts extends EtcdLocation, RecoveryImportPorts {
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
   readonly file: ClusterFile;
   notify(step: string): void;
@@ -81,17 +81,17 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   notify('a new generation: fetching newer events from the reachable gateways');
   // Peers come first, because they hold only committed events. The local etcd's uncommitted entries count only if they
   // continue from there.
-  const uncommitted = await gatherFromGateways(ports, await reachablePeers(ports, survivorsOf(ports, dead)));
+  const uncommitted = await importFromGateways(ports, await reachablePeers(ports, survivorsOf(ports, dead)));
   ports.pointOfNoReturn();
-  const created = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
-  const old = { ...ports, authorities: created, uncommitted };
+  const newCas = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
+  const old = { ...ports, authorities: newCas, uncommitted };
   const unread = isExternal ? null : await retireOldEtcd(old, generation);
   // Recompute, because the imported events may have changed the membership.
   const survivors = survivorsOf(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
   if (!self) return stayRemoved(ports);
   const head = await longestHead(ports, await reachablePeers(ports, survivors));
-  const { authorities, also } = withGatewaysOf(ring, created);
+  const { authorities, also } = withCurrentGatewayCa(ring, newCas);
   const etcd = { self, survivors, authorities, also, generation, head };
   if (isExternal) await beginExternally(ports, generation, head);
   else await beginManaged(ports, etcd);
@@ -135,7 +135,7 @@ async function beginManaged(ports: GenerationPorts, etcd: NewEtcd): Promise<void
   writeCertificates(layout.cluster, certificates);
   writeAuthorities(layout.cluster, authorities, also);
   ports.notify('a new generation: starting a new etcd');
-  await startFirst(ports, etcd);
+  await startFirstMember(ports, etcd);
 }
 
 /** Sets the old etcd aside and imports its events beyond the local head. Returns what could not be read, if anything. */
@@ -147,13 +147,13 @@ async function retireOldEtcd(
   // Include the new generation: an interrupted attempt may have started an etcd with CAs that nobody knows.
   for (const old of [file.generation, generation]) {
     await stopEtcd(etcdFolder(layout, old), STOP_MS);
-    setEtcdAside(layout, old);
+    archiveEtcdData(layout, old);
   }
   const voted = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  const folder = voted ? etcdSetAside(layout, file.generation) : null;
+  const folder = voted ? archivedEtcdFolder(layout, file.generation) : null;
   if (folder === null) return null;
   notify('a new generation: reading the old etcd data of this gateway');
-  const reason = await gatherFromEtcd(ports, folder);
+  const reason = await importFromOldEtcd(ports, folder);
   return reason === '' ? null : { folder, reason };
 }
 
@@ -165,8 +165,8 @@ async function beginExternally(
 ): Promise<void> {
   const quorum = externalQuorum(externalSettings(settings), generation);
   try {
-    await formLog(quorum, { clusterId: file.clusterId, generation }, head);
-    await carrySpools(layout, quorum);
+    await initialiseLog(quorum, { clusterId: file.clusterId, generation }, head);
+    await restoreSpoolClaims(layout, quorum);
   } finally {
     quorum.close();
   }
@@ -188,17 +188,17 @@ async function newAuthorities(
 }
 
 /** The imported events may have advanced a renewal of the gateway CA, which continues. */
-function withGatewaysOf(
+function withCurrentGatewayCa(
   { gateways: { cluster } }: GenerationPorts['ring'],
-  created: NodeAuthorities,
+  newCas: NodeAuthorities,
 ): Pick<NewEtcd, 'authorities' | 'also'> {
-  if (cluster.status !== 'formed') return { authorities: created, also: {} };
+  if (cluster.status !== 'formed') return { authorities: newCas, also: {} };
   const { gateway } = alsoTrusted(cluster);
-  const authorities = { ...created, gateway: cluster.authorities.gateway };
+  const authorities = { ...newCas, gateway: cluster.authorities.gateway };
   return { authorities, also: gateway ? { gateway } : {} };
 }
 
-async function startFirst(
+async function startFirstMember(
   ports: GenerationPorts,
   { self, survivors, generation, head }: NewEtcd,
 ): Promise<void> {
@@ -212,12 +212,12 @@ async function startFirst(
   const root = quorumAccess(layout, file, [endpoint], 'etcd-root');
   try {
     await etcdReady(administration, endpoint, etcdFolder(layout, generation));
-    await enableAccess(administration, node);
+    await enableAuthentication(administration, node);
     for (const survivor of survivors) {
-      await admitGateway(administration, etcdPrefix(clusterId), survivor.node);
+      await grantGatewayAccess(administration, etcdPrefix(clusterId), survivor.node);
     }
-    await formLog(root, { clusterId, generation }, head);
-    await carrySpools(layout, root);
+    await initialiseLog(root, { clusterId, generation }, head);
+    await restoreSpoolClaims(layout, root);
   } finally {
     administration.close();
     root.close();
@@ -238,7 +238,7 @@ async function reachablePeers(
 ): Promise<string[]> {
   const others = survivors.filter(({ node, peerAddress }) => node !== file.node && peerAddress !== '');
   // In parallel and with a short timeout, so that a machine that is off causes no delay.
-  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node)));
+  const responses = await Promise.all(others.map(({ node }) => queryGeneration(client, node)));
   return responses.flatMap((response) => response?.node ?? []);
 }
 

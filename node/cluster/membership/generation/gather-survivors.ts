@@ -13,7 +13,7 @@ import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { saveSpoolsFromQuorum } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
 
-export interface GatherPorts {
+export interface RecoveryImportPorts {
   readonly log: Log;
   readonly local: LevelEventLog;
   readonly signer: ImportPorts['signer'];
@@ -24,7 +24,10 @@ export interface GatherPorts {
 }
 
 /** Imports from these gateways in turn. Returns false if any of them failed. */
-export async function gatherFromGateways(ports: GatherPorts, nodes: readonly string[]): Promise<boolean> {
+export async function importFromGateways(
+  ports: RecoveryImportPorts,
+  nodes: readonly string[],
+): Promise<boolean> {
   let complete = true;
   for (const node of nodes) {
     try {
@@ -43,7 +46,10 @@ export async function gatherFromGateways(ports: GatherPorts, nodes: readonly str
  * `engine` is the directory of the local member that was set aside. Returns why it could not be read completely, or an
  * empty string.
  */
-export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: string): Promise<string> {
+export async function importFromOldEtcd(
+  ports: RecoveryImportPorts & ScratchPorts,
+  engine: string,
+): Promise<string> {
   const { local, layout, log } = ports;
   const before = await local.head();
   let problem = '';
@@ -62,7 +68,7 @@ export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: 
   return problem;
 }
 
-function importPorts({ local, signer, ring, file }: GatherPorts): ImportPorts {
+function importPorts({ local, signer, ring, file }: RecoveryImportPorts): ImportPorts {
   const { clusterId, generation } = file;
   return {
     ...{ local, clusterId, generation, signer, keys: ring.ring },

@@ -12,17 +12,17 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const schema = z.record(z.string(), z.object({ epoch: z.number().int().positive(), owner: z.string() }));
-type KnownSpools = z.infer<typeof schema>;
+type SavedClaims = z.infer<typeof schema>;
 
 const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
 
 /** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
-function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
+function readSavedClaims(layout: Pick<Layout, 'cluster'>): SavedClaims {
   return readSaved(pathOf(layout), schema) ?? {};
 }
 
 /** Saves the claims in a view that are newer than the known ones. */
-export function saveSpools(
+export function saveSpoolClaims(
   layout: Pick<Layout, 'cluster'>,
   { members, former }: Pick<ClusterView, 'members' | 'former'>,
 ): void {
@@ -36,10 +36,10 @@ function saveClaims(
   layout: Pick<Layout, 'cluster'>,
   claims: readonly (readonly [node: string, SpoolClaim])[],
 ): void {
-  const known = readKnown(layout);
-  const newer = claims.filter(([node, { epoch }]) => epoch > (known[node]?.epoch ?? 1));
+  const saved = readSavedClaims(layout);
+  const newer = claims.filter(([node, { epoch }]) => epoch > (saved[node]?.epoch ?? 1));
   if (newer.length === 0) return;
-  writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(newer) }));
+  writeDurable(pathOf(layout), JSON.stringify({ ...saved, ...Object.fromEntries(newer) }));
 }
 
 /** Saves newer claims from the previous generation's quorum, which may have advanced after the last view. */
@@ -56,8 +56,11 @@ export async function saveSpoolsFromQuorum(
 }
 
 /** Writes the known claims to a new generation's quorum, unless a spool already has a claim there. */
-export async function carrySpools(layout: Pick<Layout, 'cluster'>, quorum: KeyValueQuorum): Promise<void> {
-  for (const [node, claim] of Object.entries(readKnown(layout))) {
+export async function restoreSpoolClaims(
+  layout: Pick<Layout, 'cluster'>,
+  quorum: KeyValueQuorum,
+): Promise<void> {
+  for (const [node, claim] of Object.entries(readSavedClaims(layout))) {
     const key = SPOOL + node;
     await quorum.txn({
       compare: [{ key, createRevision: 0n }],

@@ -28,7 +28,7 @@ export async function newerGeneration(
   { node: self, generation, members }: Pick<ClusterFile, 'node' | 'generation' | 'members'>,
 ): Promise<NewerGeneration | 'removed' | null> {
   const others = members.filter(({ node, peerAddress }) => node !== self && peerAddress !== '');
-  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node, self)));
+  const responses = await Promise.all(others.map(({ node }) => queryGeneration(client, node, self)));
   const newest = Math.max(0, ...responses.map((response) => response?.generation ?? 0));
   if (newest <= generation)
     return responses.some((response) => response?.removed && response.generation === generation)
@@ -41,12 +41,12 @@ export async function newerGeneration(
 }
 
 /** Returns null if the member does not respond. `removed` refers to the gateway `about`. */
-export async function generationOf(
+export async function queryGeneration(
   client: Pick<PeerClient, 'request'>,
   node: string,
-  about = '',
+  askedNode = '',
 ): Promise<z.infer<typeof generationResponse> | null> {
-  const request = { method: 'GET', path: `/generation?about=${about}`, timeoutMs: TIMEOUT_MS };
+  const request = { method: 'GET', path: `/generation?about=${askedNode}`, timeoutMs: TIMEOUT_MS };
   const response = await queryJson(client, node, request, generationResponse);
   return response && { ...response, node };
 }

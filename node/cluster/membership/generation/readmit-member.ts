@@ -4,7 +4,7 @@
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { admitGateway } from '#consensus/etcd/gateway-access.ts';
+import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { alsoTrusted } from '#domain/cluster/authority-renewal.ts';
@@ -14,7 +14,7 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { type ClusterFile, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { fromText, toText } from '#node/cluster/membership/join-protocol.ts';
+import { decodeCertificates, encodeCertificates } from '#node/cluster/membership/join-protocol.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
@@ -43,10 +43,16 @@ export async function readmitMember(
   if (file.pending || (!administration && file.engine === 'own'))
     return { kind: 'refused', refusal: 'not-a-voter', detail: '' };
   try {
-    if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), node);
+    if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), node);
     const hosts = hostsOfMember(node, member);
     const { generation, authorities, members } = cluster;
-    const issued = await issueCertificates(keys, authorities, hosts, fromText(publicKeys), ports.nowMs());
+    const issued = await issueCertificates(
+      keys,
+      authorities,
+      hosts,
+      decodeCertificates(publicKeys),
+      ports.nowMs(),
+    );
     return {
       kind: 'admitted',
       onChain: await isOnChain(ports.log, head),
@@ -60,7 +66,7 @@ export async function readmitMember(
         engine: file.engine,
         authorities,
         alsoTrusted: alsoTrusted(cluster),
-        certificates: toText(issued),
+        certificates: encodeCertificates(issued),
         engineMembers: [],
         members: members.map(knownMemberOf),
       },

@@ -43,16 +43,16 @@ export async function recordDivergence(
 }
 
 /** Binary search. Both logs are hash chains, so they agree up to some position and nowhere after it. */
-async function lastCommon(old: Reader, now: Reader, last: Position): Promise<Position> {
-  let same = 0n;
-  let other = last + 1n;
-  while (other - same > 1n) {
-    const middle = (same + other) / 2n;
-    const [a, b] = await Promise.all([hashAt(old, middle), hashAt(now, middle)]);
-    if (a !== null && b !== null && Buffer.compare(a, b) === 0) same = middle;
-    else other = middle;
+async function lastCommon(old: Reader, current: Reader, last: Position): Promise<Position> {
+  let lastEqual = 0n;
+  let firstDifferent = last + 1n;
+  while (firstDifferent - lastEqual > 1n) {
+    const middle = (lastEqual + firstDifferent) / 2n;
+    const [a, b] = await Promise.all([hashAt(old, middle), hashAt(current, middle)]);
+    if (a !== null && b !== null && Buffer.compare(a, b) === 0) lastEqual = middle;
+    else firstDifferent = middle;
   }
-  return same;
+  return lastEqual;
 }
 
 async function hashAt(log: Reader, position: Position): Promise<Uint8Array | null> {

@@ -9,7 +9,7 @@ import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
-import { generationOf } from './newer-generation.ts';
+import { queryGeneration } from './newer-generation.ts';
 
 export interface RequestPorts {
   readonly cluster: Pick<ClusterPort, 'view'>;
@@ -22,7 +22,7 @@ export interface RequestPorts {
 /** Rejects with ClusterError. The ledger is then reopened and does the rest. */
 export async function requestGeneration(
   { cluster, client, file: current, save, reopen }: RequestPorts,
-  { dead: named, cancel }: RecoverRequest,
+  { dead: deadNames, cancel }: RecoverRequest,
   { actor, reason }: CommandMeta,
 ): Promise<void> {
   if (cancel) throw new ClusterError('refused', 'No recovery is in progress on this gateway.');
@@ -35,20 +35,20 @@ export async function requestGeneration(
   }
   // A cluster of one restored from a backup has no etcd and no members to wait for.
   const hasOthers = members.some(({ node }) => node !== self);
-  if (named.length === 0 && hasOthers && current().engine === 'own') {
+  if (deadNames.length === 0 && hasOthers && current().engine === 'own') {
     throw new ClusterError(
       'refused',
       'Name the members that are permanently lost. If there are none, wait for the majority to return.',
     );
   }
-  const dead = named.map((request) => {
+  const dead = deadNames.map((request) => {
     const member = members.find(({ node, name }) => node === request || name === request);
     if (!member) throw refusedBecause('unknown-member');
     if (member.node === self) throw new ClusterError('refused', 'This gateway cannot declare itself dead.');
     return member;
   });
   const gateways = dead.filter(({ role }) => role !== 'witness');
-  const responses = await Promise.all(gateways.map(({ node }) => generationOf(client, node)));
+  const responses = await Promise.all(gateways.map(({ node }) => queryGeneration(client, node)));
   const alive = gateways.find((_, i) => responses[i] !== null);
   if (alive) {
     throw new ClusterError(

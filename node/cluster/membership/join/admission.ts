@@ -7,7 +7,7 @@
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { admitGateway } from '#consensus/etcd/gateway-access.ts';
+import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { alsoTrusted, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -24,11 +24,11 @@ import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { ADMITTED, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
 import {
   type Admission,
-  fromText,
+  decodeCertificates,
+  encodeCertificates,
   JOIN_REFUSALS,
   type JoinRefusal,
   type JoinRequest,
-  toText,
 } from '#node/cluster/membership/join-protocol.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -92,14 +92,14 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     if (!admitted) return refused('removed-member');
     if (admitted.role !== 'witness') {
       // Users of an external etcd are created by its operator.
-      if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), member.node);
+      if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), member.node);
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
       if (keyStore.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
       await rememberVersion(quorum, request);
     }
     const hosts = hostsOfMember(member.node, member);
-    const publicKeys = fromText(request.publicKeys);
+    const publicKeys = decodeCertificates(request.publicKeys);
     const certificates = await issueCertificates(keys, authorities, hosts, publicKeys, atMs);
     return {
       kind: 'admitted',
@@ -113,7 +113,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
         engine: file.engine,
         authorities,
         alsoTrusted: alsoTrusted(renewed),
-        certificates: toText(certificates),
+        certificates: encodeCertificates(certificates),
         engineMembers:
           request.witness && administration ? namedMembers(await administration.members(), members) : [],
         members: members.map(knownMemberOf),
@@ -137,8 +137,8 @@ async function rememberVersion(
   await quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 }
 
-function checkClockAndVersion({ atMs: theirs, version }: JoinRequest, atMs: number): Admission | null {
-  const differenceMs = theirs - atMs;
+function checkClockAndVersion({ atMs: joinerTimeMs, version }: JoinRequest, atMs: number): Admission | null {
+  const differenceMs = joinerTimeMs - atMs;
   if (Math.abs(differenceMs) > CLOCK_DIFFERENCE_MS_MAX) {
     return refused('clock', `${Math.round(differenceMs / 1000)}`);
   }

@@ -26,17 +26,17 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { examineForJoin, isLogOf } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkBeforeJoin, isLogOf } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   describeExternalEtcd,
   type ExternalSettings,
 } from '#node/cluster/membership/etcd/external-settings.ts';
-import { generationOf } from '#node/cluster/membership/generation/newer-generation.ts';
+import { queryGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
-  fromText,
+  decodeCertificates,
+  encodeCertificates,
   type JoinRequest,
   type JoinResponse,
-  toText,
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -48,7 +48,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type JoinToken, readToken } from './join-token.ts';
@@ -85,25 +85,25 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   await noteRemoval(layout);
   assertCanJoin(layout);
   const { external } = settings.cluster;
-  if (external) await examineForJoin(external); // Before the token is consumed.
+  if (external) await checkBeforeJoin(external); // Before the token is consumed.
   const pending = beginOrResume(layout, settings, token);
   const response = await requestJoin(address, token, requestOf(options, token, pending));
-  if (external && !(await isLogOf(external, response))) throw anotherLog(external);
+  if (external && !(await isLogOf(external, response))) throw wrongEtcdError(external);
   const { clusterId, generation, engine, founder, admittedAt, members, role } = response;
   const { node, signingKey, former } = pending;
   if (former && former.clusterId !== clusterId)
-    refuseSealedMail(
+    assertSpoolEmpty(
       layout,
       'Only the cluster that it was removed from can read them: join that one, or use a new data folder.',
     );
   const messages = former ? await prepareHandBack(layout, former.node) : 0;
-  const movedTo = moveOldAside(layout, pending, nowMs());
+  const movedTo = archiveOldData(layout, pending, nowMs());
   installKeys(layout);
-  writeCertificates(layout.cluster, fromText(response.certificates));
+  writeCertificates(layout.cluster, decodeCertificates(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
   writeIdentity(layout.ledger, { clusterId, node, signingKey });
   const known = { format: 1, clusterId, generation, node, engine, founder, admittedAt } as const;
-  const aside = formerHistory(pending, movedTo, clusterId);
+  const aside = archivedLogOf(pending, movedTo, clusterId);
   writeClusterFile(layout, { ...NOTHING_PENDING, ...known, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
   return { node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
@@ -118,7 +118,7 @@ async function noteRemoval(layout: Layout): Promise<void> {
     tls: () => gatewayTls(layout),
     addressOf: (node) => others.find((member) => member.node === node)?.peerAddress ?? null,
   });
-  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node, file.node)));
+  const responses = await Promise.all(others.map(({ node }) => queryGeneration(client, node, file.node)));
   client.close();
   if (responses.some((response) => response?.removed && response.generation >= file.generation))
     writeClusterFile(layout, { ...file, removed: 'this gateway was removed from the cluster' });
@@ -131,14 +131,14 @@ function assertCanJoin(layout: Layout): void {
     throw new ClusterError('already-member', `This gateway is ${member.node} of a cluster already.`);
   }
   if (!member)
-    refuseSealedMail(
+    assertSpoolEmpty(
       layout,
       'Start the gateway and wait until they are delivered (sealgate status, sealgate quarantine list), then stop it and join.',
     );
 }
 
 /** Spooled messages are sealed to a key that is left behind, so they could no longer be decrypted. */
-function refuseSealedMail(layout: Layout, advice: string): void {
+function assertSpoolEmpty(layout: Layout, advice: string): void {
   const waiting = [layout.spoolReady, layout.spoolHold].flatMap((folder) =>
     existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.sgf')) : [],
   );
@@ -186,15 +186,15 @@ function requestOf(
     atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(pending.signingKey)).toString('base64url'),
     nodeKey: rawPublicKey(nodeKey).toString('base64url'),
-    publicKeys: toText(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
+    publicKeys: encodeCertificates(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
     ...ownAddresses(settings),
     engine: settings.cluster.external ? 'external' : 'own',
-    reads: readsFormat(),
+    reads: maxReadableFormat(),
     ...(settings.hsm && { hasToken: true }),
   };
 }
 
-function anotherLog(external: ExternalSettings): ClusterError {
+function wrongEtcdError(external: ExternalSettings): ClusterError {
   return new ClusterError(
     'refused',
     `${describeExternalEtcd(external)}: the log of this cluster is not stored there. Set cluster.external as on the other gateways, ` +
@@ -206,7 +206,7 @@ function anotherLog(external: ExternalSettings): ClusterError {
  * Moves the old log, keys and spool public key aside. The target is recorded first, so that a retry does not move
  * anything twice.
  */
-function moveOldAside(layout: Layout, pending: PendingJoin, atMs: number): string | null {
+function archiveOldData(layout: Layout, pending: PendingJoin, atMs: number): string | null {
   const old = [layout.ledger, layout.keys, layout.spoolPublicKey].filter((path) => existsSync(path));
   let { movedTo } = pending;
   if (movedTo === null) {
@@ -225,7 +225,7 @@ function moveOldAside(layout: Layout, pending: PendingJoin, atMs: number): strin
 }
 
 /** A removed member's log may have events that the cluster lacks. That is checked after the first start. */
-function formerHistory(
+function archivedLogOf(
   { former }: PendingJoin,
   movedTo: string | null,
   clusterId: string,

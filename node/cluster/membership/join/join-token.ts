@@ -99,8 +99,8 @@ export async function claimToken(
     const record = found ? recordOf(found.value) : null;
     if (!found || !record || !sameSecret(record, token.secret)) return { refusal: 'wrong-token' };
     if (record.usedBy) {
-      const again = record.usedBy.node === node && record.usedBy.publicKey === publicKey;
-      return again ? { token: record } : { refusal: 'used-token' };
+      const isSameGateway = record.usedBy.node === node && record.usedBy.publicKey === publicKey;
+      return isSameGateway ? { token: record } : { refusal: 'used-token' };
     }
     if (atMs > record.expiresAtMs) return { refusal: 'expired-token' };
     const used = await quorum.txn({
@@ -129,7 +129,7 @@ const bytes = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(re
 const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 
 function sameSecret({ secretSha256 }: TokenRecord, secret: string): boolean {
-  const known = Buffer.from(secretSha256, 'hex');
+  const stored = Buffer.from(secretSha256, 'hex');
   const given = Buffer.from(hashOf(secret), 'hex');
-  return known.length === given.length && timingSafeEqual(known, given);
+  return stored.length === given.length && timingSafeEqual(stored, given);
 }

@@ -27,19 +27,19 @@ import {
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { etcdFolder, etcdTrustIsCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
-  fromText,
+  decodeCertificates,
+  encodeCertificates,
   type JoinRequest,
   type JoinResponse,
-  toText,
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import type { JoinOptions } from './join-cluster.ts';
 import { type JoinToken, readToken } from './join-token.ts';
@@ -47,7 +47,7 @@ import { requestJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
 const RETRY_MS = 2000;
-const LISTED_MS = 120_000; // The gateways first become voters, one at a time.
+const MEMBERSHIP_WAIT_MS = 120_000; // The gateways first become voters, one at a time.
 const STOP_MS = 10_000;
 
 export interface JoinedWitness {
@@ -65,19 +65,19 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
     throw new ClusterError('refused', 'This data folder belongs to a gateway. A witness has one of its own.');
   }
   await etcdProgram(settings.cluster.etcd.binary);
-  const node = ownNode(layout, settings.node);
+  const node = loadOrCreateNodeId(layout, settings.node);
   const send = (): Promise<JoinResponse> => requestAsWitness(options, token, node);
   const response = await waitUntilListed(await send(), send, ownAddresses(settings).etcdPeer);
-  writeCertificates(layout.cluster, fromText(response.certificates));
+  writeCertificates(layout.cluster, decodeCertificates(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
-  const file = fileOf(response, node);
+  const file = clusterFileOf(response, node);
   const { pid } = await startWitness(options, response, file);
   writeClusterFile(layout, file);
   return { node, clusterId: response.clusterId, pid };
 }
 
 /** The node id from the first attempt is reused, because the cluster may already know it. */
-function ownNode(layout: Layout, name: string): string {
+function loadOrCreateNodeId(layout: Layout, name: string): string {
   const path = join(layout.cluster, 'node');
   const known = readTextIfExists(path);
   if (known !== null) return known;
@@ -121,11 +121,11 @@ function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, n
     atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(pem)).toString('base64url'),
     nodeKey: '',
-    publicKeys: toText(ensureNodeKeys(layout.cluster, WITNESS_CERTIFICATES)),
+    publicKeys: encodeCertificates(ensureNodeKeys(layout.cluster, WITNESS_CERTIFICATES)),
     ...ownAddresses(settings),
     peerAddress: '',
     engine: 'own',
-    reads: readsFormat(), // A witness reads no log, but is upgraded along with the gateways.
+    reads: maxReadableFormat(), // A witness reads no log, but is upgraded along with the gateways.
   };
 }
 
@@ -135,7 +135,7 @@ async function waitUntilListed(
   send: () => Promise<JoinResponse>,
   peerUrl: string,
 ): Promise<JoinResponse> {
-  const endMs = performance.now() + LISTED_MS;
+  const endMs = performance.now() + MEMBERSHIP_WAIT_MS;
   let response = first;
   while (!response.engineMembers.some((member) => member.peerUrl === peerUrl)) {
     if (performance.now() > endMs) {
@@ -159,7 +159,7 @@ async function startWitness(
   const { etcdPeer } = ownAddresses(settings);
   const isLearner = engineMembers.some(({ peerUrl, learner }) => peerUrl === etcdPeer && learner);
   // A stopped learner's data is either from a member that has since been removed, or expendable because it has no vote.
-  if (isLearner && runningEtcd(folder) === null) setEtcdAside(layout, file.generation);
+  if (isLearner && runningEtcd(folder) === null) archiveEtcdData(layout, file.generation);
   // etcd reads its trusted CAs only at startup.
   else if (runningEtcd(folder) !== null && !etcdTrustIsCurrent(layout, file.generation)) {
     await stopEtcd(folder, STOP_MS);
@@ -168,7 +168,7 @@ async function startWitness(
   return startLocalEtcd({ settings, layout }, file, { state: 'existing', members });
 }
 
-function fileOf(
+function clusterFileOf(
   { clusterId, generation, founder, admittedAt, members }: JoinResponse,
   node: string,
 ): ClusterFile {

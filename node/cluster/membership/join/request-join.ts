@@ -106,10 +106,10 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
     socket.once('error', (error) => unreachable(error.message));
     socket.once('secureConnect', () => {
       const presented = chainOf(socket.getPeerCertificate(true));
-      const named = presented.find(
+      const pinnedCa = presented.find(
         (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
       );
-      if (!named) {
+      if (!pinnedCa) {
         fail(
           new ClusterError(
             'foreign-authority',
@@ -119,7 +119,7 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
         return;
       }
       socket.destroy();
-      resolve(new X509Certificate(named).toString());
+      resolve(new X509Certificate(pinnedCa).toString());
     });
   });
 }

@@ -5,7 +5,12 @@
  */
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
-import { lockOf, TRIM_JOB, type TrimPorts, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
+import {
+  TRIM_JOB,
+  type TrimPorts,
+  trimLockFence,
+  trimRules,
+} from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
@@ -41,7 +46,7 @@ export class ExternalEtcdJobs {
       if (!(await leads(TRIM_JOB))) return;
       await this.#endLeases();
       const rules = trimRules(this.#ports, quorum, gateways.members);
-      const { removed } = await trimLog({ ...rules, fence: await lockOf(quorum), compact: false });
+      const { removed } = await trimLog({ ...rules, fence: await trimLockFence(quorum), compact: false });
       if (removed > 0) log.info({ removed }, 'external etcd trimmed');
     } catch (error) {
       const isTransient = error instanceof QuorumError || errorCode(error) === 'no-quorum';

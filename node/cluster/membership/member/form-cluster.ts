@@ -5,7 +5,7 @@
  * The gateway stays standalone until the last step, which writes `cluster.json`. An interrupted attempt can be retried
  * and reuses what already exists.
  */
-import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
+import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -28,7 +28,7 @@ import {
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { administrationAccess, etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { examineForInit } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkBeforeInit } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   type EtcdLocation,
   endpointOf,
@@ -43,7 +43,7 @@ import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const FIRST_GENERATION = 1;
-const FIRST_SERIES = 1;
+const FIRST_KEY_VERSION = 1;
 
 export interface FormPorts extends EtcdLocation {
   readonly identity: LedgerIdentity;
@@ -57,16 +57,16 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
   const { clusterId, node, publicKey } = identity;
   if (readClusterFile(layout))
     throw new ClusterError('already-member', 'This gateway is a member of a cluster.');
-  const known = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
+  const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
   const { atMs } = meta;
   const { external } = settings.cluster;
   const isExternal = external !== undefined;
-  if (known.status === 'formed' && known.external !== isExternal) throw etcdKindMismatch(known.external);
-  if (external) await examineForInit(external, clusterId);
+  if (state.status === 'formed' && state.external !== isExternal) throw etcdKindMismatch(state.external);
+  if (external) await checkBeforeInit(external, clusterId);
   const authorities =
-    known.status === 'formed'
-      ? known.authorities
-      : await makeAuthorities(keys, { clusterId, series: FIRST_SERIES, atMs });
+    state.status === 'formed'
+      ? state.authorities
+      : await makeAuthorities(keys, { clusterId, series: FIRST_KEY_VERSION, atMs });
   const addresses = ownAddresses(settings);
   const founder: MemberFacts = {
     node,
@@ -84,7 +84,7 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
     ...({ type: 'FormCluster', clusterId, founder, authorities, at: atMs } as const),
     external: isExternal,
   } as const;
-  if (known.status === 'single') {
+  if (state.status === 'single') {
     const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     if (done.kind === 'refused') throw refusedBecause(done.refusal);
   }
@@ -124,8 +124,8 @@ async function startFirstMember(
   const administration = administrationAccess(layout, [endpoint]);
   try {
     await etcdReady(administration, endpoint, etcdFolder(layout, FIRST_GENERATION));
-    await enableAccess(administration, node);
-    await admitGateway(administration, etcdPrefix(identity.clusterId), node);
+    await enableAuthentication(administration, node);
+    await grantGatewayAccess(administration, etcdPrefix(identity.clusterId), node);
   } finally {
     administration.close();
   }

@@ -9,7 +9,7 @@ import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-export interface KnownKeysPorts {
+export interface KeyRotationPorts {
   readonly log: Log;
   readonly keys: Pick<KeysPort, 'replaceClusterKey' | 'refreshSecrets'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -18,25 +18,25 @@ export interface KnownKeysPorts {
   leads(job: string): Promise<boolean>;
 }
 
-type Formed = Extract<Cluster, { status: 'formed' }>;
+type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 
-export class KnownKeys {
-  readonly #ports: KnownKeysPorts;
+export class ClusterKeyRotation {
+  readonly #ports: KeyRotationPorts;
   /** The number of removals that the loaded cluster secrets account for. */
   #loadedRemovals = 0;
 
-  constructor(ports: KnownKeysPorts) {
+  constructor(ports: KeyRotationPorts) {
     this.#ports = ports;
   }
 
   /** Rejects with errors from the log, etcd or the `keys` process. Unfinished work is retried at the next poll. */
-  async reconcile(cluster: Formed): Promise<void> {
+  async reconcile(cluster: FormedCluster): Promise<void> {
     await this.#replace(cluster);
     await this.#refreshSecrets(cluster);
   }
 
   /** Replaces the cluster key if a removed gateway knows it. */
-  async #replace({ members, removed }: Formed): Promise<void> {
+  async #replace({ members, removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
     const last = removed.at(-1);
@@ -55,7 +55,7 @@ export class KnownKeys {
   }
 
   /** Loads the series of secrets that another gateway may have started after a removal, so that messages are sealed to it. */
-  async #refreshSecrets({ removed }: Formed): Promise<void> {
+  async #refreshSecrets({ removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);

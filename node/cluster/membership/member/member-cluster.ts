@@ -18,26 +18,26 @@ import {
   ADMITTED,
   ALIVE,
   ackedOf,
+  DUPLICATE_NODE,
+  duplicateHostsOf,
   jsonBytes,
   NODE,
-  readsOf,
+  readableFormatOf,
   SPOOL,
   type SpoolClaim,
   spoolOf,
-  TWIN,
-  twinHostsOf,
   versionOf,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
 
 const POLL_MS = 2000; // A change that the watch missed is seen within two seconds.
 const START_WAIT_MS = 1000; // The other processes are waiting for this one.
 const POLL_TIMEOUT_MS = 3000;
-const RANGES = [ALIVE, NODE, SPOOL, ACK, TWIN, ADMITTED] as const;
+const RANGES = [ALIVE, NODE, SPOOL, ACK, DUPLICATE_NODE, ADMITTED] as const;
 const CLAIM_TRIES_MAX = 5; // An attempt fails only if another gateway changes the same key concurrently.
 
 export interface MemberClusterOptions {
@@ -54,15 +54,15 @@ export class MemberCluster implements ClusterPort {
   readonly #lease: OwnLease;
   readonly #listeners = new Set<(view: ClusterView) => void>();
   readonly #watches = new Map<string, Watch>();
-  #found = new Map<string, KeyValue>();
+  #quorumValues = new Map<string, KeyValue>();
   #lastView = '';
   /** Our lease at the time the spool claims were last read. */
-  #seenUnder: bigint | null = null;
+  #leaseAtLastPoll: bigint | null = null;
   #timer: NodeJS.Timeout | null = null;
   #polling: Promise<void> | null = null;
   #pollAgain = false;
   /** Until this is true, the stored version may predate an upgrade. */
-  #isIntroduced = false;
+  #isRegistered = false;
   #closed = false;
 
   private constructor(options: MemberClusterOptions) {
@@ -75,7 +75,7 @@ export class MemberCluster implements ClusterPort {
       isMember: (holder) => gateways.member(holder) !== null,
       onChange: () => {
         this.changed();
-        if (this.#lease.id !== this.#seenUnder) void this.#poll();
+        if (this.#lease.id !== this.#leaseAtLastPoll) void this.#poll();
       },
     });
   }
@@ -85,7 +85,7 @@ export class MemberCluster implements ClusterPort {
     const cluster = new MemberCluster(options);
     const first = cluster.#lease
       .start()
-      .then(() => cluster.#introduce())
+      .then(() => cluster.#register())
       .then(() => cluster.#poll());
     await Promise.race([first, wait(START_WAIT_MS, undefined, { ref: false })]);
     cluster.#timer = setInterval(() => void cluster.#poll(), POLL_MS);
@@ -102,20 +102,20 @@ export class MemberCluster implements ClusterPort {
     return { done: new Promise(() => {}), stop: () => void this.#listeners.delete(on) };
   }
 
-  async claimSpool(of: string, epoch: number): ReturnType<ClusterPort['claimSpool']> {
+  async claimSpool(gateway: string, epoch: number): ReturnType<ClusterPort['claimSpool']> {
     const { quorum, node } = this.#options;
-    const key = SPOOL + of;
+    const key = SPOOL + gateway;
     for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
       const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const current = spoolOf(found) ?? { epoch: 1, owner: of };
+      const current = spoolOf(found) ?? { epoch: 1, owner: gateway };
       if (current.epoch !== epoch) return { claimed: false, ...current };
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [
-        { key: ALIVE + of, createRevision: 0n },
+        { key: ALIVE + gateway, createRevision: 0n },
         { key, modRevision: found?.modRevision ?? 0n },
       ];
       const success = [{ type: 'put' as const, key, value: jsonBytes(claim) }];
-      const failure = [{ type: 'range' as const, key: ALIVE + of }];
+      const failure = [{ type: 'range' as const, key: ALIVE + gateway }];
       const done = await withQuorumErrors(quorum.txn({ compare, success, failure }));
       if (done.succeeded) {
         void this.#poll();
@@ -159,9 +159,9 @@ export class MemberCluster implements ClusterPort {
   }
 
   /** Revokes the lease of a removed gateway. */
-  async endLease(of: string): Promise<void> {
+  async endLease(gateway: string): Promise<void> {
     const { quorum } = this.#options;
-    const [alive] = (await quorum.range({ key: ALIVE + of })).values;
+    const [alive] = (await quorum.range({ key: ALIVE + gateway })).values;
     if (alive && alive.lease !== 0n) await quorum.revoke(alive.lease);
   }
 
@@ -174,7 +174,7 @@ export class MemberCluster implements ClusterPort {
   }
 
   /** Publishes the initial claim on our spool and the running version. */
-  async #introduce(): Promise<void> {
+  async #register(): Promise<void> {
     const { quorum, node } = this.#options;
     const spool = SPOOL + node;
     const first = jsonBytes({ epoch: 1, owner: node } satisfies SpoolClaim);
@@ -183,9 +183,9 @@ export class MemberCluster implements ClusterPort {
         compare: [{ key: spool, createRevision: 0n }],
         success: [{ type: 'put', key: spool, value: first }],
       });
-      const value = jsonBytes({ version: VERSION, reads: readsFormat() });
+      const value = jsonBytes({ version: VERSION, reads: maxReadableFormat() });
       await quorum.txn({ compare: [], success: [{ type: 'put', key: NODE + node, value }] });
-      this.#isIntroduced = true;
+      this.#isRegistered = true;
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
     }
@@ -211,14 +211,14 @@ export class MemberCluster implements ClusterPort {
           { timeoutMs: POLL_TIMEOUT_MS },
         );
         const values = results.flatMap((result) => (result.type === 'range' ? result.values : []));
-        this.#found = new Map(values.map((value) => [value.key, value]));
-        const isNew = lease !== this.#seenUnder;
-        this.#seenUnder = lease;
+        this.#quorumValues = new Map(values.map((value) => [value.key, value]));
+        const isNew = lease !== this.#leaseAtLastPoll;
+        this.#leaseAtLastPoll = lease;
         if (isNew) this.changed();
         const own = this.#options.node;
-        const isKnown = this.#found.has(NODE + own) && this.#found.has(SPOOL + own);
-        if (!this.#isIntroduced || !isKnown) await this.#introduce();
-        await markTwin(this.#options.quorum, this.#lease, own, this.#found);
+        const isKnown = this.#quorumValues.has(NODE + own) && this.#quorumValues.has(SPOOL + own);
+        if (!this.#isRegistered || !isKnown) await this.#register();
+        await updateDuplicateMarker(this.#options.quorum, this.#lease, own, this.#quorumValues);
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
       }
@@ -247,29 +247,35 @@ export class MemberCluster implements ClusterPort {
   #view(): ClusterView {
     const { gateways, clusterId, node } = this.#options;
     const status = this.#options.status();
-    const spoolAt = (of: string): SpoolClaim =>
-      spoolOf(this.#found.get(SPOOL + of)) ?? { epoch: 1, owner: of };
+    const spoolAt = (gateway: string): SpoolClaim =>
+      spoolOf(this.#quorumValues.get(SPOOL + gateway)) ?? { epoch: 1, owner: gateway };
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
-    const former = removed.map((of) => {
-      const { epoch, owner } = spoolAt(of);
-      return { node: of, alive: this.#found.has(ALIVE + of), spoolEpoch: epoch, spoolOwner: owner };
+    const former = removed.map((gateway) => {
+      const { epoch, owner } = spoolAt(gateway);
+      return {
+        node: gateway,
+        alive: this.#quorumValues.has(ALIVE + gateway),
+        spoolEpoch: epoch,
+        spoolOwner: owner,
+      };
     });
     const members = gateways.members.map((member): ClusterMember => {
       const spool = spoolAt(member.node);
-      const published = this.#found.get(NODE + member.node) ?? this.#found.get(ADMITTED + member.node);
+      const published =
+        this.#quorumValues.get(NODE + member.node) ?? this.#quorumValues.get(ADMITTED + member.node);
       return {
         node: member.node,
         name: member.name,
         role: member.role,
         site: member.site,
         peerAddress: member.peerAddress,
-        alive: this.#found.has(ALIVE + member.node),
+        alive: this.#quorumValues.has(ALIVE + member.node),
         spoolEpoch: spool.epoch,
         spoolOwner: spool.owner,
-        ackedPosition: ackedOf(this.#found.get(ACK + member.node)),
-        twinHosts: twinHostsOf(this.#found.get(TWIN + member.node)),
+        ackedPosition: ackedOf(this.#quorumValues.get(ACK + member.node)),
+        twinHosts: duplicateHostsOf(this.#quorumValues.get(DUPLICATE_NODE + member.node)),
         version: versionOf(published),
-        reads: member.node === node ? readsFormat() : readsOf(published),
+        reads: member.node === node ? maxReadableFormat() : readableFormatOf(published),
       };
     });
     return {
@@ -284,7 +290,8 @@ export class MemberCluster implements ClusterPort {
       departure: gateways.departure,
       spoolEpoch: members.find((member) => member.node === node)?.spoolEpoch ?? 1,
       // Under a new lease, nothing is guaranteed until the spool's current owner has been read.
-      leaseUntilNs: this.#lease.id !== null && this.#lease.id === this.#seenUnder ? this.#lease.untilNs : 0n,
+      leaseUntilNs:
+        this.#lease.id !== null && this.#lease.id === this.#leaseAtLastPoll ? this.#lease.untilNs : 0n,
     };
   }
 }
@@ -293,21 +300,21 @@ export class MemberCluster implements ClusterPort {
  * Sets the twin marker when another process uses this node id, and clears it when that is gone. `found` holds the keys
  * read under `alive/` and TWIN.
  */
-async function markTwin(
+async function updateDuplicateMarker(
   quorum: KeyValueQuorum,
   own: OwnLease,
   node: string,
   found: ReadonlyMap<string, KeyValue>,
 ): Promise<void> {
-  const twin = await own.twin(found.get(ALIVE + node));
-  const key = TWIN + node;
-  const known = found.get(key);
+  const duplicateHost = await own.twin(found.get(ALIVE + node));
+  const key = DUPLICATE_NODE + node;
+  const marker = found.get(key);
   const lease = own.id;
   if (lease === null) return;
-  if (twin !== null && !known) {
-    const value = jsonBytes({ hosts: [own.host, twin] });
+  if (duplicateHost !== null && !marker) {
+    const value = jsonBytes({ hosts: [own.host, duplicateHost] });
     await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease }] });
-  } else if (twin === null && known?.lease === lease) {
+  } else if (duplicateHost === null && marker?.lease === lease) {
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
   }
 }

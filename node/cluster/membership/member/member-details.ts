@@ -51,13 +51,14 @@ export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails
     statuses && view.quorum
       ? await storageOf(ports, Math.max(0, ...statuses.map(({ bytes }) => bytes)))
       : null;
-  if (room?.isLarge) warnings.add(largeText(room));
-  for (const warning of unreadOf(ports.file())) warnings.add(warning);
+  if (room?.isLarge) warnings.add(sizeWarning(room));
+  for (const warning of unreadDataWarnings(ports.file())) warnings.add(warning);
   const { engineFault } = ports.reconciler;
   if (engineFault !== '') warnings.add(`etcd does not stay up on this gateway: ${engineFault}`);
-  const { external: where } = ports.settings.cluster;
-  const external = where && ports.file().engine === 'external' ? describeExternalEtcd(where) : '';
-  const progress = [...(await progressOf(ports)), ...upgradesOf(view)];
+  const { external: externalEtcd } = ports.settings.cluster;
+  const external =
+    externalEtcd && ports.file().engine === 'external' ? describeExternalEtcd(externalEtcd) : '';
+  const progress = [...(await progressOf(ports)), ...pendingUpgrades(view)];
   const { settling } = ports.reconciler;
   return {
     ...{ engine, external, room, warnings: [...warnings], advice: [...advice], engineFault },
@@ -106,14 +107,14 @@ async function storageOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorag
   };
 }
 
-function largeText({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
+function sizeWarning({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
   const [size, quota] = [bytes, quotaBytes].map((bytes) => Math.round(bytes / MEGABYTE));
   const reason = heldBy === '' ? '' : `; trimming is held back by: ${heldBy}`;
   return `etcd holds ${size} MB, more than a quarter of its ${quota} MB${reason}`;
 }
 
 /** Warns about a recovery that could not read all data of the previous etcd. */
-function unreadOf({ unread }: ClusterFile): string[] {
+function unreadDataWarnings({ unread }: ClusterFile): string[] {
   if (!unread || !existsSync(unread.folder)) return [];
   const { folder, reason } = unread;
   return [
@@ -122,44 +123,45 @@ function unreadOf({ unread }: ClusterFile): string[] {
 }
 
 /** Lists the gateways whose version keeps the others from writing the newest log format. */
-function upgradesOf({ members }: Pick<ClusterView, 'members'>): string[] {
+function pendingUpgrades({ members }: Pick<ClusterView, 'members'>): string[] {
   return members
     .filter(({ role, reads }) => role !== 'witness' && reads < LOG_FORMAT)
     .map(({ name, version, reads }) => {
-      const which = version === '' ? '' : ` (${version})`;
-      return `${name}${which} reads the log up to format ${reads}: what needs format ${LOG_FORMAT} waits until it is upgraded`;
+      const versionSuffix = version === '' ? '' : ` (${version})`;
+      return `${name}${versionSuffix} reads the log up to format ${reads}: what needs format ${LOG_FORMAT} waits until it is upgraded`;
     });
 }
 
 async function progressOf({ reconciler, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
   const progress = reconciler.step === '' ? [] : [reconciler.step];
   if (gateways.removedKeyIsKnown) {
-    const at = await keys.replacementProgress({}).catch(() => null);
-    const count = at ? ` (${at.done} of ${at.of} values)` : '';
+    const replacement = await keys.replacementProgress({}).catch(() => null);
+    const count = replacement ? ` (${replacement.done} of ${replacement.of} values)` : '';
     progress.push(`the cluster key that a removed gateway knows is being replaced${count}`);
   }
-  return [...progress, ...renewalOf(gateways.cluster, await cluster.view())];
+  return [...progress, ...renewalProgress(gateways.cluster, await cluster.view())];
 }
 
 /** Describes the progress of the CA renewal and the members it is waiting for. */
-function renewalOf(cluster: Cluster, { members }: Pick<ClusterView, 'members'>): string[] {
+function renewalProgress(cluster: Cluster, { members }: Pick<ClusterView, 'members'>): string[] {
   if (cluster.status !== 'formed') return [];
   const { renewal, authoritiesAreKnown } = cluster;
   if (renewal === null)
     return authoritiesAreKnown
       ? ["the cluster's CAs are being renewed: a removed gateway knows their keys"]
       : [];
-  const silent = (node: string): boolean => members.some((member) => member.node === node && !member.alive);
+  const isUnresponsive = (node: string): boolean =>
+    members.some((member) => member.node === node && !member.alive);
   const pending = pendingMembers({ renewal, members: cluster.members });
   const names = pending.gateways.map(({ node, name }) =>
-    silent(node) ? `${name}, which is not responding` : name,
+    isUnresponsive(node) ? `${name}, which is not responding` : name,
   );
   const [witness] = pending.witnesses;
-  const who =
+  const waitingFor =
     names.length > 0 || !witness
       ? `waiting for ${names.join('; ')}`
       : `waiting for the witness: sealgate cluster token --role witness here, then sealgate witness join on ${witness.name}`;
   return [
-    `the cluster's CAs are being renewed, step ${RENEWAL_STEPS.indexOf(renewal.step) + 1} of ${RENEWAL_STEPS.length}; ${who}`,
+    `the cluster's CAs are being renewed, step ${RENEWAL_STEPS.indexOf(renewal.step) + 1} of ${RENEWAL_STEPS.length}; ${waitingFor}`,
   ];
 }

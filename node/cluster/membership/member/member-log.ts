@@ -22,7 +22,7 @@ export function localLog(folder: string, { clusterId, signer }: LedgerIdentity):
 }
 
 /** Builds the key ring from the local log and returns it with the log's head. */
-export async function foldLog(
+export async function loadKeyRing(
   folder: string,
   identity: LedgerIdentity,
   file: ClusterFile,
@@ -60,7 +60,7 @@ export function peerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
 }
 
 /** Resolves when the log has reached the position, and logs progress periodically. */
-export async function caughtUp(
+export async function waitForPosition(
   log: Pick<ReplicatedEventLog, 'status'>,
   position: bigint,
   logger: Log,
@@ -78,7 +78,7 @@ export async function caughtUp(
 }
 
 /** Throws if this gateway's signing key differs from the one it was admitted with. */
-export function refuseOtherKey(identity: LedgerIdentity, ring: ClusterKeyRing): void {
+export function assertAdmittedKey(identity: LedgerIdentity, ring: ClusterKeyRing): void {
   if (ring.isTrusted(identity)) return;
   throw new Error(
     `the signing key of this gateway is not the one that the cluster knows of ${identity.node}: ` +

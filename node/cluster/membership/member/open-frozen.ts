@@ -1,5 +1,5 @@
 /** Opens a read-only ledger for a member that must not append, because a new generation is being created or it was removed. */
-import { type Appended, LogError, type LogObstacle, type LogStatus } from '#consensus/event-log.ts';
+import { type AppendResult, LogError, type LogStatus, type WriteBlocker } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -10,24 +10,24 @@ import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
-export interface FrozenLedger extends OpenedLedger {
+export interface ReadOnlyLedger extends OpenedLedger {
   /** The underlying local log. */
   readonly local: LevelEventLog;
   /** Changes the reported reason. */
   setReason(reason: string): void;
 }
 
-export async function openFrozen(
+export async function openReadOnly(
   { layout }: ProcessContext,
   identity: LedgerIdentity,
   file: ClusterFile,
   ring: ClusterKeyRing,
-  [obstacle, first]: readonly [LogObstacle, string],
-): Promise<FrozenLedger> {
+  [obstacle, initialReason]: readonly [WriteBlocker, string],
+): Promise<ReadOnlyLedger> {
   const { clusterId, signer } = identity;
   const local = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.ring });
   const listeners = new Set<(view: ClusterView) => void>();
-  let reason = first;
+  let reason = initialReason;
   const view = (): ClusterView => ({
     mode: 'client',
     clusterId,
@@ -65,11 +65,11 @@ export async function openFrozen(
     renewSpool: refused,
     leads: async () => false,
   };
-  const frozen = frozenLog(local, obstacle, () => reason);
+  const readOnly = readOnlyLog(local, obstacle, () => reason);
   return {
     local,
-    log: frozen,
-    append: (batch) => frozen.append(batch, { expect: 'any' }),
+    log: readOnly,
+    append: (batch) => readOnly.append(batch, { expect: 'any' }),
     cluster,
     administration: {
       form: refused,
@@ -93,9 +93,9 @@ export async function openFrozen(
  * A read-only view of the log, for a gateway that must not record anything now. It uses the local vault, and rejects
  * appends with the given reason.
  */
-function frozenLog(log: LevelEventLog, obstacle: LogObstacle, reason: () => string): LocalLog {
+function readOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: () => string): LocalLog {
   return {
-    append: (): Promise<Appended> => Promise.reject(new LogError('no-quorum', reason())),
+    append: (): Promise<AppendResult> => Promise.reject(new LogError('no-quorum', reason())),
     read: (from, to) => log.read(from, to),
     readPieces: (from, to) => log.readPieces(from, to),
     readStream: (stream) => log.readStream(stream),

@@ -16,7 +16,7 @@ import {
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { adoptGeneration, moveLogAside } from '#node/cluster/membership/generation/adopt-generation.ts';
+import { adoptGeneration, archiveDivergedLog } from '#node/cluster/membership/generation/adopt-generation.ts';
 import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -25,8 +25,8 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { pause } from '#node/storage/ledger/client.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
-import { foldLog } from './member-log.ts';
-import { type FrozenLedger, openFrozen } from './open-frozen.ts';
+import { loadKeyRing } from './member-log.ts';
+import { openReadOnly, type ReadOnlyLedger } from './open-frozen.ts';
 import { runMember } from './run-member.ts';
 
 const RETRY_MS = 5000; // Retry interval for starting or adopting a generation.
@@ -38,15 +38,15 @@ export async function openMember(
   reopen: () => void,
 ): Promise<OpenedLedger> {
   const { layout, log: logger } = context;
-  moveLogAside(layout, file);
+  archiveDivergedLog(layout, file);
   const client = peersOf(context);
-  const { ring, head } = await foldLog(layout.ledger, identity, file);
+  const { ring, head } = await loadKeyRing(layout.ledger, identity, file);
   const openRemoved = async (removed: string): Promise<OpenedLedger> => {
     writeClusterFile(layout, { ...file, removed });
-    return withClient(client, await openFrozen(context, identity, file, ring, ['fenced', removed]));
+    return withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', removed]));
   };
   if (file.removed !== '')
-    return withClient(client, await openFrozen(context, identity, file, ring, ['fenced', file.removed]));
+    return withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', file.removed]));
   if (file.recovering && file.generation < file.recovering.generation) {
     return openRecovering(context, identity, file, { ring, client, reopen });
   }
@@ -65,13 +65,13 @@ export async function openMember(
     return openMember(context, identity, adopted, reopen);
   }
   const waiting = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
-  const frozen = await openFrozen(context, identity, file, ring, ['fenced', waiting]);
+  const readOnly = await openReadOnly(context, identity, file, ring, ['fenced', waiting]);
   const retry = setTimeout(reopen, RETRY_MS);
   return withClient(client, {
-    ...frozen,
+    ...readOnly,
     async close() {
       clearTimeout(retry);
-      await frozen.close();
+      await readOnly.close();
     },
   });
 }
@@ -103,13 +103,13 @@ async function openRecovering(
   { ring, client, reopen }: { ring: ClusterKeyRing; client: PeerClient; reopen: () => void },
 ): Promise<OpenedLedger> {
   const reason = 'a new generation is being created';
-  const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', reason]);
+  const readOnly = await openReadOnly(context, identity, file, ring, ['no-quorum', reason]);
   const keys = keysClient(context.layout);
   const stop = new AbortController();
   // An attempt before a restart may already have passed the point of no return.
   const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
   let isIrreversible = votes && !etcdHasData(context.layout, file.generation);
-  const running = begin(frozen);
+  const running = begin(readOnly);
 
   function pointOfNoReturn(): void {
     if (stop.signal.aborted) throw new Error('it was cancelled');
@@ -129,7 +129,7 @@ async function openRecovering(
     reopen();
   }
 
-  async function begin({ local, setReason: notify }: FrozenLedger): Promise<void> {
+  async function begin({ local, setReason: notify }: ReadOnlyLedger): Promise<void> {
     const { settings, layout, log } = context;
     while (!stop.signal.aborted) {
       try {
@@ -149,17 +149,17 @@ async function openRecovering(
   }
 
   return withClient(client, {
-    ...frozen,
+    ...readOnly,
     administration: {
-      ...frozen.administration,
+      ...readOnly.administration,
       recover: cancelRecovery,
-      details: async () => ({ ...(await frozen.administration.details()), mayCallOff: !isIrreversible }),
+      details: async () => ({ ...(await readOnly.administration.details()), mayCallOff: !isIrreversible }),
     },
     async close() {
       stop.abort();
       keys.close();
       await running;
-      await frozen.close();
+      await readOnly.close();
     },
   });
 }

@@ -27,14 +27,14 @@ export interface OwnDeparturePorts {
   nowMs(): number;
 }
 
-type Done = Execution<unknown, Cluster, string>;
+type CommandExecution = Execution<unknown, Cluster, string>;
 
 export class OwnDeparture {
   readonly #ports: OwnDeparturePorts;
   /** The departure that the following fields refer to. */
-  #begun = 0;
+  #departureStartedAt = 0;
   /** Messages left at the last poll. Any change counts as progress. */
-  #left = Number.POSITIVE_INFINITY;
+  #messagesLeft = Number.POSITIVE_INFINITY;
   #progressAtMs = 0;
 
   constructor(ports: OwnDeparturePorts) {
@@ -45,8 +45,8 @@ export class OwnDeparture {
   async poll(departure: Departure | null): Promise<void> {
     const { node, drained } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
-    if (departure.at !== this.#begun) this.#noteProgress(Number.POSITIVE_INFINITY);
-    this.#begun = departure.at;
+    if (departure.at !== this.#departureStartedAt) this.#noteProgress(Number.POSITIVE_INFINITY);
+    this.#departureStartedAt = departure.at;
     const state = await drained();
     if (state === null || !state.draining) return this.#noteProgress(Number.POSITIVE_INFINITY);
     if (isDrained(state)) {
@@ -54,13 +54,13 @@ export class OwnDeparture {
       if (departure.aim === 'out') await this.#leave(departure);
       return;
     }
-    if (state.left !== this.#left) this.#noteProgress(state.left);
+    if (state.left !== this.#messagesLeft) this.#noteProgress(state.left);
     else if (this.#ports.nowMs() - this.#progressAtMs > STALL_MS)
       await this.#giveUp(departure, stallReason(state));
   }
 
   #noteProgress(left: number): void {
-    this.#left = left;
+    this.#messagesLeft = left;
     this.#progressAtMs = this.#ports.nowMs();
   }
 
@@ -77,7 +77,7 @@ export class OwnDeparture {
     this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 
-  async #execute(command: (at: number) => ClusterCommand): Promise<Done> {
+  async #execute(command: (at: number) => ClusterCommand): Promise<CommandExecution> {
     const { ledger, node } = this.#ports;
     const stored = await ledger.readStream(CLUSTER_STREAM);
     const reason = stored.findLast(({ kind }) => kind === 'DepartureBegun')?.reason ?? '';

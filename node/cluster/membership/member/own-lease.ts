@@ -9,11 +9,11 @@ import { hostname } from 'node:os';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import {
   ALIVE,
-  type AliveMark,
   aliveOf,
   jsonBytes,
   LOCK,
   lockHolderOf,
+  type ProcessIdentity,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 
 const RENEWALS = 3; // Renewals per TTL, so two may be lost.
@@ -29,7 +29,7 @@ export interface LeaseOptions {
 
 export class OwnLease {
   readonly #options: LeaseOptions;
-  readonly #mark: AliveMark = { bootId: randomUUID(), host: hostname() };
+  readonly #identity: ProcessIdentity = { bootId: randomUUID(), host: hostname() };
   #lease: bigint | null = null;
   #untilNs = 0n;
   #timer: NodeJS.Timeout | null = null;
@@ -76,17 +76,19 @@ export class OwnLease {
     if (!found) {
       const key = ALIVE + node;
       const compare = [{ key, createRevision: 0n }];
-      const value = jsonBytes(this.#mark);
+      const value = jsonBytes(this.#identity);
       await quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] });
       return null;
     }
-    const mark = aliveOf(found);
-    return mark === null || mark.bootId === this.#mark.bootId ? null : mark.host || 'another machine';
+    const identity = aliveOf(found);
+    return identity === null || identity.bootId === this.#identity.bootId
+      ? null
+      : identity.host || 'another machine';
   }
 
   /** This machine's host name, for display. */
   get host(): string {
-    return this.#mark.host;
+    return this.#identity.host;
   }
 
   /** Acquires or keeps a job's lock. Returns false if another gateway holds it. Rejects with QuorumError. */
@@ -105,12 +107,12 @@ export class OwnLease {
     if (holder === node && found?.lease === lease) return true;
     if (holder !== null && holder !== node && isMember(holder)) return false;
     // The lock is free, or held by a removed gateway, or by this one from before a restart.
-    const taken = await quorum.txn({
+    const acquired = await quorum.txn({
       compare: [{ key, modRevision: found?.modRevision ?? 0n }],
       success: [{ type: 'put', key, value: jsonBytes({ node }), lease }],
       failure: read,
     });
-    return taken.succeeded || foundIn(taken)?.lease === lease; // A concurrent call on this gateway may have taken it first.
+    return acquired.succeeded || foundIn(acquired)?.lease === lease; // A concurrent call on this gateway may have taken it first.
   }
 
   /** Leaves the lease to expire. The gateway restarts before then, and a restart must not look like a failure. */
@@ -129,7 +131,7 @@ export class OwnLease {
       else {
         const { id } = await quorum.grant(ttlMs);
         const key = ALIVE + node;
-        const value = jsonBytes(this.#mark);
+        const value = jsonBytes(this.#identity);
         await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease: id }] });
         this.#lease = id;
       }

@@ -33,31 +33,31 @@ import {
   etcdHasData,
   startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { KnownKeys, type KnownKeysPorts } from './known-keys.ts';
+import { ClusterKeyRotation, type KeyRotationPorts } from './known-keys.ts';
 import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
 const STOP_MS = 10_000;
 
-export interface ReconcilerPorts extends RenewalPorts, KnownKeysPorts, EtcdMembersPorts {
-  readonly keys: RenewalPorts['keys'] & KnownKeysPorts['keys'];
+export interface ReconcilerPorts extends RenewalPorts, KeyRotationPorts, EtcdMembersPorts {
+  readonly keys: RenewalPorts['keys'] & KeyRotationPorts['keys'];
   readonly gateways: GatewaysProjection;
   readonly keyRing: KeyRing;
   /** Called when the certificates have changed and new connections must use them. */
   renewAccess(): void;
 }
 
-type Formed = Extract<GatewaysProjection['cluster'], { status: 'formed' }>;
+type FormedCluster = Extract<GatewaysProjection['cluster'], { status: 'formed' }>;
 
 export class Reconciler {
   readonly #ports: ReconcilerPorts;
   readonly #members: EtcdMembers;
   readonly #health: EtcdHealth;
-  readonly #renewing: AuthorityRenewalJob;
-  readonly #knownKeys: KnownKeys;
+  readonly #caRenewal: AuthorityRenewalJob;
+  readonly #keyRotation: ClusterKeyRotation;
   #administration: { readonly endpoints: string; readonly access: EtcdAdministration } | null = null;
   #timer: NodeJS.Timeout | null = null;
   #running: Promise<void> | null = null;
@@ -70,13 +70,13 @@ export class Reconciler {
     this.#ports = ports;
     this.#members = new EtcdMembers(ports);
     this.#health = new EtcdHealth(ports.log);
-    this.#renewing = new AuthorityRenewalJob(ports);
-    this.#knownKeys = new KnownKeys(ports);
+    this.#caRenewal = new AuthorityRenewalJob(ports);
+    this.#keyRotation = new ClusterKeyRotation(ports);
   }
 
   /** A sentence describing the step in progress here; empty if there is none. */
   get step(): string {
-    return this.settling || this.#renewing.step;
+    return this.settling || this.#caRenewal.step;
   }
 
   /** Like `step`, but only for steps that complete the set of voters. */
@@ -125,9 +125,9 @@ export class Reconciler {
     const { cluster } = this.#ports.gateways;
     if (cluster.status !== 'formed') return;
     try {
-      await this.#ownMember(cluster);
-      await this.#otherMembers(cluster);
-      await this.#knownKeys.reconcile(cluster);
+      await this.#reconcileOwnMember(cluster);
+      await this.#reconcileOtherMembers(cluster);
+      await this.#keyRotation.reconcile(cluster);
       await this.#trim(cluster);
       await this.#renewAuthorities(cluster);
       this.#reportProblem('');
@@ -150,7 +150,7 @@ export class Reconciler {
     if (problem !== '') this.#ports.log.warn({ problem }, 'etcd is not yet reconciled with the event log');
   }
 
-  async #ownMember(cluster: Formed): Promise<void> {
+  async #reconcileOwnMember(cluster: FormedCluster): Promise<void> {
     const { layout } = this.#ports;
     const file = this.#ports.file();
     const self = cluster.members.find(({ node }) => node === file.node);
@@ -177,7 +177,7 @@ export class Reconciler {
     // If the member was removed from etcd while it was not a voter, its data is obsolete.
     const wasRemoved =
       cluster.members.filter(votes).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
-    if (wasRemoved) setEtcdAside(layout, cluster.generation);
+    if (wasRemoved) archiveEtcdData(layout, cluster.generation);
     if (etcdHasData(layout, cluster.generation)) {
       // etcd reads the member list from its own data.
       const members = [{ name: self.node, peerUrl: self.etcdPeer }];
@@ -188,7 +188,7 @@ export class Reconciler {
     const administration = this.administration();
     if (!administration || cluster.members.filter(votes).length < 2) return;
     this.#ownStep ||= 'this gateway is becoming a voter and is copying the etcd data';
-    setEtcdAside(layout, cluster.generation); // Left by a first start that reached no other member.
+    archiveEtcdData(layout, cluster.generation); // Left by a first start that reached no other member.
     if (await this.#removeIfDataLost(administration, self)) return;
     await administration.addLearner(self.etcdPeer);
     const members = namedMembers(await administration.members(), cluster.members);
@@ -198,10 +198,10 @@ export class Reconciler {
   }
 
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
-  async #abandonBrokenData({ generation, members }: Formed): Promise<boolean> {
+  async #abandonBrokenData({ generation, members }: FormedCluster): Promise<boolean> {
     if (!this.#health.isBroken || members.filter(votes).length < 3) return false;
     await this.#ports.leads('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
-    const aside = setEtcdAside(this.#ports.layout, generation);
+    const aside = archiveEtcdData(this.#ports.layout, generation);
     this.#health.rebuilt();
     this.#ports.log.warn({ aside }, 'etcd cannot use its data: it was moved aside and will be copied again');
     return true;
@@ -212,9 +212,9 @@ export class Reconciler {
     administration: EtcdAdministration,
     { etcdPeer }: ClusterMemberState,
   ): Promise<boolean> {
-    const known = (await administration.members()).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
-    if (!known || known.learner) return false;
-    await administration.remove(known.id);
+    const listed = (await administration.members()).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
+    if (!listed || listed.learner) return false;
+    await administration.remove(listed.id);
     this.#ports.log.warn('the etcd data is lost: this gateway rejoins the voters');
     return true;
   }
@@ -223,9 +223,9 @@ export class Reconciler {
   async #leave({ etcdPeer }: ClusterMemberState): Promise<void> {
     const { layout, gateways, log } = this.#ports;
     if (await this.#isListed(etcdPeer)) return;
-    const { generation } = gateways.cluster as Formed;
+    const { generation } = gateways.cluster as FormedCluster;
     await stopEtcd(etcdFolder(layout, generation), STOP_MS);
-    const aside = setEtcdAside(layout, generation);
+    const aside = archiveEtcdData(layout, generation);
     log.info({ aside }, 'no longer a voter; the etcd data was moved aside');
   }
 
@@ -241,17 +241,17 @@ export class Reconciler {
     }
   }
 
-  async #otherMembers(cluster: Formed): Promise<void> {
+  async #reconcileOtherMembers(cluster: FormedCluster): Promise<void> {
     const administration = this.administration();
     if (administration) await this.#members.reconcile(administration, cluster);
   }
 
-  async #renewAuthorities(cluster: Formed): Promise<void> {
+  async #renewAuthorities(cluster: FormedCluster): Promise<void> {
     const self = cluster.members.find(({ node }) => node === this.#ports.file().node);
-    if (self) await this.#renewing.poll(cluster, self, this.administration());
+    if (self) await this.#caRenewal.poll(cluster, self, this.administration());
   }
 
-  async #trim({ members }: Formed): Promise<void> {
+  async #trim({ members }: FormedCluster): Promise<void> {
     const administration = this.administration();
     const { settings, layout, keyRing, log, leads } = this.#ports;
     const file = this.#ports.file();

@@ -55,8 +55,8 @@ export interface RenewalPorts extends EtcdLocation {
   leads(job: string): Promise<boolean>;
 }
 
-type Formed = Extract<Cluster, { status: 'formed' }>;
-type Renewing = Formed & { readonly renewal: AuthorityRenewal };
+type FormedCluster = Extract<Cluster, { status: 'formed' }>;
+type Renewing = FormedCluster & { readonly renewal: AuthorityRenewal };
 
 export class AuthorityRenewalJob {
   readonly #ports: RenewalPorts;
@@ -73,15 +73,15 @@ export class AuthorityRenewalJob {
 
   /** `administration` is set on a voter. Rejects with ledger or etcd errors. Unfinished work is retried later. */
   async poll(
-    cluster: Formed,
+    cluster: FormedCluster,
     self: ClusterMemberState,
     administration: EtcdAdministration | null,
   ): Promise<void> {
     this.#step = '';
     const { renewal } = cluster;
     if (renewal === null) {
-      const isWanted = cluster.authoritiesAreKnown && !this.#ports.gateways.removedKeyIsKnown;
-      if (isWanted && (await this.#ports.leads(JOB))) await this.#announce(cluster, self);
+      const isDue = cluster.authoritiesAreKnown && !this.#ports.gateways.removedKeyIsKnown;
+      if (isDue && (await this.#ports.leads(JOB))) await this.#announce(cluster, self);
       return;
     }
     const renewing = { ...cluster, renewal };
@@ -100,7 +100,7 @@ export class AuthorityRenewalJob {
 
   /** The cluster key has already been replaced, so no removed gateway can know this series of keys. */
   async #announce(
-    { clusterId, authorities, removed, external }: Formed,
+    { clusterId, authorities, removed, external }: FormedCluster,
     { node }: ClusterMemberState,
   ): Promise<void> {
     const removals = removed.length;
@@ -140,8 +140,9 @@ export class AuthorityRenewalJob {
     const folder = etcdFolder(layout, generation);
     if (runningEtcd(folder) === null) return false;
     if (!etcdTrustIsCurrent(layout, generation)) {
-      const before = members.find(({ node, role }) => role === 'voter' && !renewal.taken.includes(node));
-      const blocker = before?.node === self.node ? await firstUnresponsive(administration, members) : before;
+      const nextInOrder = members.find(({ node, role }) => role === 'voter' && !renewal.taken.includes(node));
+      const blocker =
+        nextInOrder?.node === self.node ? await firstUnresponsive(administration, members) : nextInOrder;
       if (blocker) {
         this.#step = `the etcd of this gateway is to be restarted; it waits for that of ${blocker.name}`;
         return false;
@@ -181,7 +182,7 @@ export class AuthorityRenewalJob {
   }
 
   /** Administrator credentials issued by these CAs. */
-  async #administratorOf(self: ClusterMemberState, authorities: Formed['authorities']) {
+  async #administratorOf(self: ClusterMemberState, authorities: FormedCluster['authorities']) {
     const { layout, keys } = this.#ports;
     const own = credentialsOf(layout, 'etcd-root');
     const publicKeys = ensureNodeKeys(layout.cluster, ['etcd-root']);

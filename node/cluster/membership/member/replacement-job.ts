@@ -15,11 +15,11 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type ReplacementStage, replacementProgress } from './replacement-steps.ts';
-import type { SeenCluster } from './seen-members.ts';
+import type { ObservedCluster } from './seen-members.ts';
 
 const JOB = 'replacement';
 /** A gateway that is only restarting is back by then and can be drained. Messages without a copy exist only there. */
-const SILENT_MS = 60_000;
+const UNRESPONSIVE_MS = 60_000;
 
 export interface ReplacementPorts {
   /** This gateway's node id. */
@@ -27,7 +27,7 @@ export interface ReplacementPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: { readonly departure: Departure | null };
   readonly log: Log;
-  seen(): Promise<SeenCluster>;
+  seen(): Promise<ObservedCluster>;
   leads(job: string): Promise<boolean>;
   nowMs(): number;
 }
@@ -35,7 +35,7 @@ export interface ReplacementPorts {
 export class ReplacementJob {
   readonly #ports: ReplacementPorts;
   /** When the departing member was first seen not responding; null while it responds. */
-  #silentSinceMs: number | null = null;
+  #unresponsiveSinceMs: number | null = null;
 
   constructor(ports: ReplacementPorts) {
     this.#ports = ports;
@@ -48,7 +48,7 @@ export class ReplacementJob {
     const isOurs = request !== null && request.withoutDrain !== null && request.node !== node;
     // One lock per member, because the holder of a lock may be the next to be replaced, and would then do nothing.
     if (!isOurs || !(await leads(`${JOB}/${request.node}`))) {
-      this.#silentSinceMs = null;
+      this.#unresponsiveSinceMs = null;
       return;
     }
     const cluster = await seen();
@@ -73,11 +73,13 @@ export class ReplacementJob {
     return { begun: foldStream(replacementDecider, stored), reason: stored.at(-1)?.reason ?? '' };
   }
 
-  #isGone({ members }: SeenCluster, { node }: Replacement): boolean {
-    const isSilent = members.some((member) => member.node === node && member.alive === false);
-    if (isSilent) this.#silentSinceMs ??= this.#ports.nowMs();
-    else this.#silentSinceMs = null;
-    return this.#silentSinceMs !== null && this.#ports.nowMs() - this.#silentSinceMs > SILENT_MS;
+  #isGone({ members }: ObservedCluster, { node }: Replacement): boolean {
+    const isUnresponsive = members.some((member) => member.node === node && member.alive === false);
+    if (isUnresponsive) this.#unresponsiveSinceMs ??= this.#ports.nowMs();
+    else this.#unresponsiveSinceMs = null;
+    return (
+      this.#unresponsiveSinceMs !== null && this.#ports.nowMs() - this.#unresponsiveSinceMs > UNRESPONSIVE_MS
+    );
   }
 
   #next(
@@ -94,7 +96,7 @@ export class ReplacementJob {
     // The departure is in progress or was given up. In the latter case an operator decides whether to wait for its
     // messages.
     const isLeaving = departure?.node === node && departure.aim === 'out';
-    if (this.#silentSinceMs !== null || isLeaving) return null;
+    if (this.#unresponsiveSinceMs !== null || isLeaving) return null;
     return { type: 'BeginDeparture', node, aim: 'out', toPair: false, at };
   }
 

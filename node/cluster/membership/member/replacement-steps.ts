@@ -8,7 +8,7 @@
 
 import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
-import type { SeenCluster, SeenMember } from './seen-members.ts';
+import type { ObservedCluster, ObservedMember } from './seen-members.ts';
 
 /** `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `free`: the witness's seat is vacated. */
 export type ReplacementStep = 'spare' | 'token' | 'out' | 'votes' | 'free' | 'witness-token';
@@ -56,30 +56,31 @@ export interface ReplacementRow extends ReplacementProgress {
  */
 const CAUGHT_UP_EVENTS = 100;
 
-const isCaughtUp = ({ behind }: Pick<SeenMember, 'behind'>): boolean =>
+const isCaughtUp = ({ behind }: Pick<ObservedMember, 'behind'>): boolean =>
   behind !== null && behind <= CAUGHT_UP_EVENTS;
 
-export const votersOf = ({ members }: Pick<SeenCluster, 'members'>): number => members.filter(votes).length;
+export const votersOf = ({ members }: Pick<ObservedCluster, 'members'>): number =>
+  members.filter(votes).length;
 
 const NEW_GATEWAY: readonly ReplacementStep[] = ['token', 'out', 'votes'];
-const SPARE_GATEWAY: readonly ReplacementStep[] = ['spare', 'out', 'votes'];
+const EXISTING_GATEWAY: readonly ReplacementStep[] = ['spare', 'out', 'votes'];
 const NEW_WITNESS: readonly ReplacementStep[] = ['free', 'witness-token', 'votes'];
 
 export function replacementPlan(
-  { members }: Pick<SeenCluster, 'members'>,
-  departing: Pick<SeenMember, 'node' | 'role'>,
+  { members }: Pick<ObservedCluster, 'members'>,
+  departing: Pick<ObservedMember, 'node' | 'role'>,
 ): ReplacementPlan {
-  const spare = votes(departing) ? members.find((member) => isSpare(member, departing.node)) : undefined;
-  if (spare) return { steps: SPARE_GATEWAY, spare: spare.name };
+  const spare = votes(departing) ? members.find((member) => canTakeOver(member, departing.node)) : undefined;
+  if (spare) return { steps: EXISTING_GATEWAY, spare: spare.name };
   return { steps: departing.role === 'witness' ? NEW_WITNESS : NEW_GATEWAY, spare: '' };
 }
 
 /** A non-voting gateway that has caught up. */
-function isSpare(member: SeenMember, departing: string): boolean {
+function canTakeOver(member: ObservedMember, departing: string): boolean {
   return member.node !== departing && !votes(member) && member.alive === true && isCaughtUp(member);
 }
 
-export function replacementProgress(cluster: SeenCluster, started: Replacement): ReplacementProgress {
+export function replacementProgress(cluster: ObservedCluster, started: Replacement): ReplacementProgress {
   const exists = cluster.members.some(({ node }) => node === started.node);
   const newcomer = cluster.members.find(
     (member) => !started.known.includes(member.node) && !isWitness(member),
@@ -95,32 +96,41 @@ export function replacementProgress(cluster: SeenCluster, started: Replacement):
 
 /** The progress as the admin API reports it. */
 export function replacementRow(
-  cluster: SeenCluster,
+  cluster: ObservedCluster,
   started: Replacement & { readonly reason: string },
 ): ReplacementRow {
   const { node, name, role, reason, at: sinceMs } = started;
   return { node, name, role, reason, sinceMs, ...replacementProgress(cluster, started) };
 }
 
-const isWitness = ({ role }: Pick<SeenMember, 'role'>): boolean => role === 'witness';
+const isWitness = ({ role }: Pick<ObservedMember, 'role'>): boolean => role === 'witness';
 const removalStepIndex = ({ steps }: ReplacementPlan): number => Math.max(0, steps.indexOf('out'));
 
-function afterRemoval(cluster: SeenCluster, started: Replacement, hasJoined: boolean): ReplacementProgress {
+function afterRemoval(
+  cluster: ObservedCluster,
+  started: Replacement,
+  hasJoined: boolean,
+): ReplacementProgress {
   const hasWitness = cluster.members.some(isWitness);
-  const isFree = isWitness(started) && !hasWitness && votersOf(cluster) < started.voters;
-  if (isFree) {
-    const left = votingStage(cluster, votersOf(cluster));
-    const now = left ?? { stage: 'token', joins: 'witness' };
-    return { steps: NEW_WITNESS, spare: '', at: left ? 0 : 1, now };
+  const isWitnessSeatFree = isWitness(started) && !hasWitness && votersOf(cluster) < started.voters;
+  if (isWitnessSeatFree) {
+    const pendingStage = votingStage(cluster, votersOf(cluster));
+    const now = pendingStage ?? { stage: 'token', joins: 'witness' };
+    return { steps: NEW_WITNESS, spare: '', at: pendingStage ? 0 : 1, now };
   }
   const isNewWitness = isWitness(started) && hasWitness;
-  const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : SPARE_GATEWAY;
-  const left = votingStage(cluster, started.voters);
-  return { steps, spare: '', at: left ? steps.length - 1 : steps.length, now: left ?? { stage: 'done' } };
+  const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : EXISTING_GATEWAY;
+  const pendingStage = votingStage(cluster, started.voters);
+  return {
+    steps,
+    spare: '',
+    at: pendingStage ? steps.length - 1 : steps.length,
+    now: pendingStage ?? { stage: 'done' },
+  };
 }
 
 /** Returns null once the new member has caught up. */
-function newcomerStage(newcomer: SeenMember | undefined): ReplacementStage | null {
+function newcomerStage(newcomer: ObservedMember | undefined): ReplacementStage | null {
   if (!newcomer) return { stage: 'token', joins: 'gateway' };
   const { name, alive, behind } = newcomer;
   if (!alive) return { stage: 'starts', name };
@@ -128,10 +138,10 @@ function newcomerStage(newcomer: SeenMember | undefined): ReplacementStage | nul
 }
 
 /** Returns null once there are `count` voters and the cluster is waiting for nothing. */
-function votingStage(cluster: SeenCluster, count: number): ReplacementStage | null {
+function votingStage(cluster: ObservedCluster, count: number): ReplacementStage | null {
   const { mode, members, writable, reason, settling } = cluster;
   // A non-voting gateway cannot see etcd's members, so it relies on the roles.
-  const exists = (member: SeenMember): boolean =>
+  const exists = (member: ObservedMember): boolean =>
     votes(member) && (mode === 'client' || (member.engine?.state === 'voter' && member.engine.answers));
   const there = members.filter(exists).length;
   const waitsFor = settling !== '' || writable ? settling : reason;

@@ -9,7 +9,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
 import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
@@ -22,7 +22,7 @@ import {
   quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { saveSpools } from '#node/cluster/membership/generation/known-spools.ts';
+import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
@@ -32,7 +32,7 @@ import { keysClient } from '#node/pki/keys/client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { formatReached, gatedAppend, readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { currentLogFormat, gatedAppend, maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
@@ -41,10 +41,10 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
 import { memberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
-import { caughtUp, localLog, peerLog, refuseOtherKey } from './member-log.ts';
+import { assertAdmittedKey, localLog, peerLog, waitForPosition } from './member-log.ts';
 import { MembershipJobs } from './membership-jobs.ts';
 import { Reconciler } from './reconciler.ts';
-import { seenCluster } from './seen-members.ts';
+import { observedCluster } from './seen-members.ts';
 
 const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
 
@@ -68,9 +68,9 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   };
   await startIfVoter(context, file);
   if (file.forming) save(await initialiseQuorum(context, identity, file));
-  refuseOtherKey(identity, ring);
-  const opened = replicationParams(file, ring);
-  const quorum = memberQuorum(context, file, opened.endpoints);
+  assertAdmittedKey(identity, ring);
+  const params = replicationParams(file, ring);
+  const quorum = memberQuorum(context, file, params.endpoints);
   const stop = new AbortController();
   let onMembers: () => void = () => {};
   let onFormat: () => void = () => {};
@@ -81,7 +81,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     keys: ring.ring,
     quorum,
     peers: peerLog(client, () => file),
-    mode: opened.mode,
+    mode: params.mode,
     generation: file.generation,
     onStored: (events) => {
       if (ring.note(events)) onMembers();
@@ -91,13 +91,13 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     },
     changesKeys: ClusterKeyRing.changesKeys,
     timing: { checkpointEvents: settings.cluster.log.checkpointEvents },
-    ...(opened.standby === null ? {} : { ackWait: { standby: opened.standby } }),
-    ackAtOnce: opened.role === 'standby',
+    ...(params.standby === null ? {} : { ackWait: { standby: params.standby } }),
+    ackAtOnce: params.role === 'standby',
   });
   onFormat = () => void reopenIfNewer();
   onFormat(); // Events also arrive while the log is opening.
-  await caughtUp(log, BigInt(file.admittedAt), logger, stop.signal);
-  refuseOtherKey(identity, ring);
+  await waitForPosition(log, BigInt(file.admittedAt), logger, stop.signal);
+  assertAdmittedKey(identity, ring);
   const cluster = await MemberCluster.start({
     quorum,
     gateways: ring.gateways,
@@ -108,11 +108,11 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   });
   const append = gatedAppend(log, () => cluster.view());
   const ledger = logAsLedger(log, append);
-  cluster.follow((view) => saveSpools(layout, view));
+  cluster.follow((view) => saveSpoolClaims(layout, view));
   onMembers = () => {
     save(withMembers(file, ring));
     cluster.changed();
-    if (file.removed !== '' || replicationParams(file, ring).key !== opened.key) reopen();
+    if (file.removed !== '' || replicationParams(file, ring).key !== params.key) reopen();
   };
   const keys = keysClient(layout);
   const ports = {
@@ -126,7 +126,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     keyRing: ring.ring,
     file: () => file,
     leads: (job: string) => cluster.leads(job),
-    endLease: (of: string) => cluster.endLease(of),
+    endLease: (gateway: string) => cluster.endLease(gateway),
   };
   const reconciler = new Reconciler({
     ...ports,
@@ -144,7 +144,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     ...ports,
     node: file.node,
     drained: () => requestDrain(client, file.node),
-    seen: async () => seenCluster(await cluster.view(), log.status(), await administration.details()),
+    seen: async () => observedCluster(await cluster.view(), log.status(), await administration.details()),
   });
   const settled = settlePending().catch((error: Error) => {
     logger.error({ error: error.message }, 'could not record the pending events of the new generation');
@@ -193,7 +193,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if (!pending || !recovering) return;
     const { from, authorities, atMs } = pending;
     const { dead, actor, reason } = recovering;
-    await caughtUp(log, BigInt(from), logger, stop.signal);
+    await waitForPosition(log, BigInt(from), logger, stop.signal);
     const command = {
       type: 'StartGeneration',
       generation,
@@ -210,7 +210,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   }
 
   async function reopenIfNewer(): Promise<void> {
-    if ((await formatReached(log)) > readsFormat()) reopen();
+    if ((await currentLogFormat(log)) > maxReadableFormat()) reopen();
   }
 
   async function checkForNewerGeneration(): Promise<void> {
@@ -224,9 +224,9 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   }
 
   async function publishAddress(): Promise<void> {
-    const known = ring.gateways.members.find(({ node }) => node === file.node);
+    const recorded = ring.gateways.members.find(({ node }) => node === file.node);
     try {
-      if (await publishOwnAddress(ledger, settings, known, Date.now()))
+      if (await publishOwnAddress(ledger, settings, recorded, Date.now()))
         logger.info({}, 'published a new address');
     } catch (error) {
       logger.warn(
@@ -244,8 +244,14 @@ function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const mode: 'voter' | 'client' = role === 'voter' ? 'voter' : 'client';
   const endpoints = etcdEndpoints({ node: file.node, members: members.map(knownMemberOf) });
   const standby = members.find((member) => member.role === 'standby')?.node ?? null;
-  const waits = mode === 'voter' ? standby : null;
-  return { role, mode, endpoints, standby: waits, key: [role, waits, ...endpoints].join(' ') };
+  const awaitedStandby = mode === 'voter' ? standby : null;
+  return {
+    role,
+    mode,
+    endpoints,
+    standby: awaitedStandby,
+    key: [role, awaitedStandby, ...endpoints].join(' '),
+  };
 }
 
 /** Whether the log's member list is current. During admission, and while a generation starts or is adopted, only the file's is. */
@@ -293,7 +299,7 @@ async function initialiseQuorum(
       ? memberQuorum(context, file, [])
       : quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
-    await formLog(root, { clusterId, generation }, head);
+    await initialiseLog(root, { clusterId, generation }, head);
   } finally {
     root.close();
   }
@@ -310,12 +316,12 @@ async function initialiseQuorum(
 async function publishOwnAddress(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,
   settings: Settings,
-  known: ClusterMemberState | undefined,
+  recorded: ClusterMemberState | undefined,
   nowMs: number,
 ): Promise<boolean> {
   const { site, peerAddress } = ownAddresses(settings);
-  if (!known || (known.site === site && known.peerAddress === peerAddress)) return false;
-  const { node, etcdClient, etcdPeer } = known;
+  if (!recorded || (recorded.site === site && recorded.peerAddress === peerAddress)) return false;
+  const { node, etcdClient, etcdPeer } = recorded;
   const meta = {
     requestId: randomUUID(),
     actor: `node/${node}`,

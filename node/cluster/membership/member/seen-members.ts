@@ -10,7 +10,7 @@ export interface ClusterFacts {
   readonly engine: readonly EtcdMember[];
 }
 
-export interface SeenMember extends Pick<ClusterMember, 'node' | 'name' | 'role'> {
+export interface ObservedMember extends Pick<ClusterMember, 'node' | 'name' | 'role'> {
   /** Null if unknown. */
   readonly alive: boolean | null;
   /** How many events it is behind, by its own report; null if it has not reported. */
@@ -19,9 +19,9 @@ export interface SeenMember extends Pick<ClusterMember, 'node' | 'name' | 'role'
 }
 
 /** The observed state of the cluster. */
-export interface SeenCluster {
+export interface ObservedCluster {
   readonly mode: 'single' | 'voter' | 'client';
-  readonly members: readonly SeenMember[];
+  readonly members: readonly ObservedMember[];
   /** Whether changes can be made. If not, `reason` says why. */
   readonly writable: boolean;
   readonly reason: string;
@@ -29,21 +29,21 @@ export interface SeenCluster {
   readonly settling: string;
 }
 
-export function seenCluster(
+export function observedCluster(
   view: ClusterView,
   log: LogStatus,
   { engine, settling }: Pick<ClusterDetails, 'engine' | 'settling'>,
-): SeenCluster {
+): ObservedCluster {
   const { mode, quorum: writable, reason } = view;
-  return { mode, members: seenMembers({ view, log, engine }), writable, reason, settling };
+  return { mode, members: observedMembers({ view, log, engine }), writable, reason, settling };
 }
 
 /** `position` is the last event that the member reports as stored. */
-export function seenMembers({
+export function observedMembers({
   view,
   log,
   engine,
-}: ClusterFacts): (SeenMember & { readonly position: bigint | null })[] {
+}: ClusterFacts): (ObservedMember & { readonly position: bigint | null })[] {
   const isCutOff = log.obstacle === 'no-quorum' || log.obstacle === 'fenced';
   const positionOf = ({ node, ackedPosition }: ClusterMember): bigint | null =>
     node === view.self ? log.localHead : ackedPosition;

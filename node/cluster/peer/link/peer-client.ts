@@ -110,8 +110,8 @@ function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
     maxSessionMemory: SESSION_MEMORY_MB,
     settings: { initialWindowSize: 4 * 1024 * 1024 },
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => {
-      const named = nodeOf(new X509Certificate(certificate.raw));
-      return named === node ? undefined : new Error(`${address} is ${named}, not ${node}`);
+      const certifiedNode = nodeOf(new X509Certificate(certificate.raw));
+      return certifiedNode === node ? undefined : new Error(`${address} is ${certifiedNode}, not ${node}`);
     },
   });
 }

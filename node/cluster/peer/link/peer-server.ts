@@ -52,14 +52,14 @@ export interface PeerServer {
 }
 
 export async function peerServer(options: PeerServerOptions): Promise<PeerServer> {
-  let used = options.tls();
+  let currentTls = options.tls();
   const server = createSecureServer({
-    ...used,
+    ...currentTls,
     SNICallback(servername, done) {
       const cert = options.former().get(servername);
       done(
         null,
-        cert === undefined ? undefined : createSecureContext({ ...used, cert, minVersion: 'TLSv1.3' }),
+        cert === undefined ? undefined : createSecureContext({ ...currentTls, cert, minVersion: 'TLSv1.3' }),
       );
     },
     requestCert: true,
@@ -71,8 +71,8 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
   });
   const renew = (): void => {
     const tls = options.tls();
-    if (tls.cert === used.cert && tls.ca === used.ca) return;
-    used = tls;
+    if (tls.cert === currentTls.cert && tls.ca === currentTls.ca) return;
+    currentTls = tls;
     server.setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   };
   server.prependListener('connection', renew); // Runs before the handshake starts.
@@ -91,7 +91,7 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
       renew();
       for (const session of sessions) {
         const presented = (session.socket as TLSSocket | undefined)?.getPeerX509Certificate();
-        if (presented && !issuerAmong(used.ca, presented)) session.destroy();
+        if (presented && !issuerAmong(currentTls.ca, presented)) session.destroy();
       }
     },
     close: () =>

@@ -9,7 +9,7 @@ import { attributeName, DIRECTORY_ATTRIBUTES, standardAttribute } from '#domain/
 import { addressesIn, commonName, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
+import { baseOf, domainDnOf } from '#node/platform/fetch/directory-base.ts';
 import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
 import type {
   DirectoryEntry,
@@ -67,7 +67,7 @@ export async function lookUpUsers(
   if (typeof base !== 'string') throw new Error(base.detail);
   const searchBelow = (baseDn: string, filter: string, attributes: readonly string[]) =>
     fetch.searchDirectory({ ...common(), base: baseDn, scope: 'sub', filter, attributes, inPages: true });
-  let groupBase = domainAbove(base);
+  let groupBase = domainDnOf(base);
   const searchGroups = async (filter: string, attributes: readonly string[]) => {
     const result = await searchBelow(groupBase, filter, attributes);
     if (groupBase === base || !isAccessDenied(result)) return entriesIn(result);

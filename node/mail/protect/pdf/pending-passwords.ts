@@ -17,7 +17,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { type HeldMail, heldFileOf, releaseHeld } from '#node/storage/spool/hold-folder.ts';
 import { sendToMessenger } from './pdf-passwords.ts';
 import { type MailingPorts, pdfMailings } from './pdf-reminders.ts';
 
@@ -124,7 +124,7 @@ function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
       const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
       if (held === undefined) continue;
       known.set(name, held);
-      if (held?.pdfWait && existsSync(sealedOf(layout, held.holdId))) {
+      if (held?.pdfWait && existsSync(heldFileOf(layout, held.holdId))) {
         waits.push({ ...held, pdfWait: held.pdfWait });
       }
     }

@@ -12,7 +12,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OpenedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
-import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import {
   cachedSigning,
   type MailAuthentication,
@@ -80,7 +80,7 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
 
   return async (job) => {
     queue ??= signingQueue(queueWriter(settings.layout), authentication);
-    const done = readDone(settings.layout, job.spoolId);
+    const done = readPriorProgress(settings.layout, job.spoolId);
     const left = done?.left ?? NOTHING;
     const ports: PipelinePorts = { settings, callMain, keys, pdfKeys, makePdf, queue, left };
     const file = await openSealedFile<SpoolHeader>(job.path, openBox);

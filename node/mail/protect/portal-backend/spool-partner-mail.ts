@@ -6,7 +6,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
+import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
@@ -43,7 +43,7 @@ export async function partnerSpool(
 export async function spoolPartnerMail(
   { spool, hostname }: { readonly spool: SpoolWriter; readonly hostname: string },
   { header, octets, messageId, from }: PartnerMail,
-  whileSpooling: WhileSpooling | null,
+  whileSpooling: SpoolingHook | null,
 ): Promise<void> {
   const at = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
   const received = Buffer.from(

@@ -10,7 +10,7 @@ import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { isHoldId, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { heldFileOf, isHoldId } from '#node/storage/spool/hold-folder.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult } from '../workers/worker-pool.ts';
 
@@ -35,7 +35,7 @@ export function serveQuarantine(
     calls: {
       ...spool,
       async outline({ holdId }: QuarantineCalls['outline']): Promise<MailOutline> {
-        const path = isHoldId(holdId) ? sealedOf(layout, holdId) : '';
+        const path = isHoldId(holdId) ? heldFileOf(layout, holdId) : '';
         if (!existsSync(path)) throw Object.assign(new Error('not held'), { code: 'unknown' });
         const next = last.then(() => readOutline({ lookAt: path }));
         last = next.catch(() => {});

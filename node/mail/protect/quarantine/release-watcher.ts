@@ -19,13 +19,13 @@ import {
   BEING_RETURNED,
   cancelRelease,
   type HeldMail,
+  heldFileOf,
   heldMail,
   heldMails,
   type ReleaseRequest,
   readReleaseRequest,
   releaseHeld,
   requestedReleases,
-  sealedOf,
 } from '#node/storage/spool/hold-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -155,7 +155,7 @@ export async function applyReleaseRequest(
   holdId: string,
   request: ReleaseRequest,
 ): Promise<void> {
-  return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
+  return withSealedFile(heldFileOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
     const { octets } = file;
     const { header, why } = withRequest(file.header, request);
     // The same message and recipients give the same hold id, so this overwrites the hold.

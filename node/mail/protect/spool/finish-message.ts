@@ -8,14 +8,14 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { forgetDone } from '#node/cluster/shadow/done-recipients.ts';
+import { removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
+import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
@@ -25,7 +25,7 @@ export interface MessageFinisher {
   close(): Promise<void>;
 }
 
-export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): MessageFinisher {
+export function messageFinisher(layout: Layout, spares: FileRecycler, log: Log): MessageFinisher {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
@@ -46,7 +46,7 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
     async end(job, { recipients, reports }) {
       if (!isReplicated()) return spares.end(job.path);
       await keep(job);
-      forgetDone(layout, job.spoolId);
+      removePriorProgress(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
       progress.notify({
         type: 'decided',

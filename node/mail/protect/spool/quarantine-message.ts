@@ -7,14 +7,14 @@
 
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import { damagedHoldId, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { damagedHoldId, heldFileOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
@@ -47,7 +47,7 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
 
 /** Leaves out the recipients that the previous owner of an adopted message has served. */
 export function pendingHeader(layout: Layout, header: SpoolHeader): SpoolHeader {
-  const done = readDone(layout, header.spoolId);
+  const done = readPriorProgress(layout, header.spoolId);
   if (done === null) return header;
   const { open, bounced } = openRecipients(header, done);
   const recipients = [...open.envelope.recipients, ...bounced.envelope.recipients];
@@ -63,7 +63,7 @@ function holdDamaged(job: SpooledJob, header: SpoolHeader | null, detail: string
   const { layout, nowMs } = ports;
   const reason = `the file is damaged: ${detail}`;
   const holdId = damagedHoldId(layout, job.spoolId);
-  const path = sealedOf(layout, holdId);
+  const path = heldFileOf(layout, holdId);
   const { size } = statSync(job.path);
   writeSidecar(layout, {
     v: 1,

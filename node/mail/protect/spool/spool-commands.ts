@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -62,7 +62,7 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
   /** The quarantine cannot record that recipients are to be bounced or are done: a release would deliver to them. */
   function mayHold(header: SpoolHeader): boolean {
     if (header.sendBack) return false;
-    const done = readDone(layout, header.spoolId);
+    const done = readPriorProgress(layout, header.spoolId);
     if (done === null) return true;
     const { open, bounced } = openRecipients(header, done);
     return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { FILE_MODE, FOLDER_MODE, WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -48,7 +48,7 @@ export function openQueueKey(layout: Layout): OpenBox {
   const privateKey = boxPrivateKey(readFileSync(path));
   const publicKey = rawPublicKey(privateKey);
   if (!existsSync(layout.queuePublicKey) || !readFileSync(layout.queuePublicKey).equals(publicKey)) {
-    writeOnce(layout.queuePublicKey, publicKey, SHOWN_MODE);
+    writeOnce(layout.queuePublicKey, publicKey, WORLD_READABLE_MODE);
   }
   return async (box) => openWithPrivateKey(privateKey, box);
 }

@@ -10,7 +10,7 @@ import { createHash, createHmac, createSecretKey, type KeyObject, randomBytes } 
 import { readFileSync } from 'node:fs';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
@@ -88,7 +88,7 @@ export class SealingKeys {
     const key = this.#keys.get(this.#newest());
     if (!key) return;
     const raw = rawPublicKey(key);
-    if (!readIfExists(path)?.equals(raw)) writeDurable(path, raw, SHOWN_MODE);
+    if (!readIfExists(path)?.equals(raw)) writeDurable(path, raw, WORLD_READABLE_MODE);
   }
 
   #newest(): number {

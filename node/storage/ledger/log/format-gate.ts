@@ -4,7 +4,7 @@
  * that raises the log's format.
  */
 import { randomUUID } from 'node:crypto';
-import { type Draft, LogError, type StoredEvent } from '#consensus/event-log.ts';
+import { LogError, type NewEvent, type StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
@@ -19,13 +19,13 @@ export function gatedAppend(
   log: LocalLog,
   view: () => Promise<Pick<ClusterView, 'self' | 'members'>>,
 ): LedgerPort['append'] {
-  let reached = 1;
+  let currentFormat = 1;
   return async (batch, expect) => {
     const needed = formatNeeded(batch);
-    if (needed > reached) reached = await formatReached(log);
-    if (needed > reached) {
+    if (needed > currentFormat) currentFormat = await currentLogFormat(log);
+    if (needed > currentFormat) {
       await raise(needed);
-      reached = needed;
+      currentFormat = needed;
     }
     return log.append(batch, { expect });
   };
@@ -48,8 +48,8 @@ export function gatedAppend(
 }
 
 /** An event that no format lists counts as format 1. */
-function formatNeeded(batch: readonly Draft[]): number {
-  return Math.max(1, ...batch.map((draft) => formatOf(draft) ?? 1));
+function formatNeeded(batch: readonly NewEvent[]): number {
+  return Math.max(1, ...batch.map((event) => formatOf(event) ?? 1));
 }
 
 /**
@@ -58,13 +58,13 @@ function formatNeeded(batch: readonly Draft[]): number {
  * SEALGATE_TEST_READS_FORMAT lowers it, so that tests can simulate an older version among newer ones. Such a gateway
  * announces, writes and refuses as that version would.
  */
-export function readsFormat(): number {
+export function maxReadableFormat(): number {
   const simulated = Number(process.env.SEALGATE_TEST_READS_FORMAT ?? LOG_FORMAT);
   return Math.min(LOG_FORMAT, Math.max(1, Math.trunc(simulated) || 1));
 }
 
 /** A log's current format, from the events in LOG_FORMAT_STREAM. */
-export async function formatReached(log: {
+export async function currentLogFormat(log: {
   readStream(stream: string): AsyncIterable<StoredEvent>;
 }): Promise<number> {
   const stored: StoredEvent[] = [];
@@ -73,12 +73,12 @@ export async function formatReached(log: {
 }
 
 /** Throws if the log's format is too new for this version. */
-export async function refuseNewerLog(log: Parameters<typeof formatReached>[0]): Promise<void> {
-  const reached = await formatReached(log);
-  const reads = readsFormat();
-  if (reached <= reads) return;
+export async function refuseNewerLog(log: Parameters<typeof currentLogFormat>[0]): Promise<void> {
+  const currentFormat = await currentLogFormat(log);
+  const reads = maxReadableFormat();
+  if (currentFormat <= reads) return;
   throw new Error(
-    `the log holds events of format ${reached}, this version (${VERSION}) reads format ${reads} at most: install the ` +
+    `the log holds events of format ${currentFormat}, this version (${VERSION}) reads format ${reads} at most: install the ` +
       'version that ran here before, or a newer one. Nothing was changed',
   );
 }

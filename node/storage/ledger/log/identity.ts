@@ -35,21 +35,21 @@ export interface LedgerIdentity {
 
 export function loadIdentity(folder: string, nodeName: string): LedgerIdentity {
   const text = readIfExists(join(folder, IDENTITY_FILE));
-  return text ? knownIdentity(folder, text) : newIdentity(folder, nodeName);
+  return text ? storedIdentity(folder, text) : newIdentity(folder, nodeName);
 }
 
-function knownIdentity(folder: string, text: Buffer): LedgerIdentity {
+function storedIdentity(folder: string, text: Buffer): LedgerIdentity {
   const path = join(folder, IDENTITY_FILE);
-  let known: z.infer<typeof identitySchema>;
+  let stored: z.infer<typeof identitySchema>;
   try {
-    known = identitySchema.parse(JSON.parse(text.toString('utf8')));
+    stored = identitySchema.parse(JSON.parse(text.toString('utf8')));
   } catch {
     throw new Error(`${path} is damaged; restore it from a backup of this gateway`);
   }
   const privateKey = readKey(folder);
   if (!privateKey) throw new Error(`${join(folder, KEY_FILE)} is missing; restore it from a backup`);
-  const identity = identityOf(known.clusterId, known.node, privateKey);
-  if (identity.publicKey.toString('base64url') !== known.publicKey) {
+  const identity = identityOf(stored.clusterId, stored.node, privateKey);
+  if (identity.publicKey.toString('base64url') !== stored.publicKey) {
     throw new Error(`${join(folder, KEY_FILE)} is not the key that ${path} names`);
   }
   return identity;
@@ -70,8 +70,8 @@ export function writeIdentity(
 ): LedgerIdentity {
   writeDurable(join(folder, KEY_FILE), signingKey);
   const identity = identityOf(clusterId, node, createPrivateKey(signingKey));
-  const known = { format: 1, clusterId, node, publicKey: identity.publicKey.toString('base64url') };
-  writeDurable(join(folder, IDENTITY_FILE), `${JSON.stringify(known, null, 2)}\n`);
+  const stored = { format: 1, clusterId, node, publicKey: identity.publicKey.toString('base64url') };
+  writeDurable(join(folder, IDENTITY_FILE), `${JSON.stringify(stored, null, 2)}\n`);
   return identity;
 }
 

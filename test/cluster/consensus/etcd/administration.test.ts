@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
-import { enableAccess } from '#consensus/etcd/gateway-access.ts';
+import { enableAuthentication } from '#consensus/etcd/gateway-access.ts';
 import { reclaimSpace } from '#consensus/etcd/reclaim-space.ts';
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { QuorumError, type QuorumErrorCode } from '#consensus/key-value-quorum.ts';
@@ -81,7 +81,7 @@ describe('a learner, with certificate authentication enabled', () => {
   it('is promoted, even through a member that is not the leader', async () => {
     const follower = await etcd.join();
     await until(() => promotes(etcd.administration, follower.id), 60_000, notInStep);
-    await enableAccess(etcd.administration, 'gw-1-0a1b2c3d');
+    await enableAuthentication(etcd.administration, 'gw-1-0a1b2c3d');
     assert.notEqual(await etcd.leader(), follower.index);
     const asked = { endpoints: [etcd.addresses[follower.index]!], credentials: etcd.root };
     const administration = new EtcdAdministration(asked);

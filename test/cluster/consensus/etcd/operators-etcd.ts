@@ -7,7 +7,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { ROLE_ADD, ROLE_GRANT, USER_ADD, USER_GRANT_ROLE } from '#consensus/etcd/auth-messages.ts';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
-import { enableAccess } from '#consensus/etcd/gateway-access.ts';
+import { enableAuthentication } from '#consensus/etcd/gateway-access.ts';
 import { prefixEnd } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 
@@ -25,7 +25,7 @@ export class OperatorsEtcd {
 
   static async start(): Promise<OperatorsEtcd> {
     const members = await EtcdMembers.start({ count: 1 });
-    await enableAccess(members.administration);
+    await enableAuthentication(members.administration);
     return new OperatorsEtcd(members);
   }
 

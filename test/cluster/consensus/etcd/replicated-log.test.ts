@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Appended, Draft } from '#consensus/event-log.ts';
+import type { AppendResult, NewEvent } from '#consensus/event-log.ts';
 import { LogError } from '#consensus/event-log.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
@@ -48,7 +48,7 @@ describe('three gateways on three members', () => {
   });
 
   it('does not lose, duplicate or reorder events while leaders die', async () => {
-    const told: { batch: Draft[]; appended: Appended }[] = [];
+    const told: { batch: NewEvent[]; appended: AppendResult }[] = [];
     let stopped = false;
     const writers = cluster.gateways.flatMap((gateway, i) =>
       Array.from({ length: 4 }, async (_, j) => {
@@ -84,7 +84,7 @@ describe('three gateways on three members', () => {
 });
 
 /** Retries with the same IDs until the outcome is known. */
-async function persist({ log }: ScratchGateway, batch: Draft[], version: number): Promise<Appended> {
+async function persist({ log }: ScratchGateway, batch: NewEvent[], version: number): Promise<AppendResult> {
   for (;;) {
     try {
       return await log.append(batch, { expect: { stream: batch[0]!.stream, version } });

@@ -3,7 +3,7 @@
  *
  * @story
  */
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
 import { ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
@@ -15,7 +15,7 @@ eventLogContract('ReplicatedEventLog over etcd', async () => {
   const etcd = await EtcdMembers.start({ count: 3 });
   const cluster = await ScratchCluster.form();
   const quorum = etcd.quorum();
-  await formLog(quorum, { clusterId: CLUSTER, generation: 1 }, EMPTY);
+  await initialiseLog(quorum, { clusterId: CLUSTER, generation: 1 }, EMPTY);
   const options = { quorum, timing: {} };
   const gateway = await cluster.join(options);
   return {

@@ -12,10 +12,10 @@ import { connect } from 'node:tls';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import {
-  admitGateway,
-  dismissGateway,
-  enableAccess,
+  enableAuthentication,
   gatewayPermissions,
+  grantGatewayAccess,
+  revokeGatewayAccess,
 } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers, PREFIX } from '../../../support/consensus/etcd/etcd-members.ts';
@@ -135,10 +135,10 @@ describe('authorisation', () => {
     etcd = await EtcdMembers.start({ count: 1 });
     root = etcd.quorum();
     await put(root, 'floor');
-    await admitGateway(etcd.administration, PREFIX, 'gw-1');
-    await admitGateway(etcd.administration, PREFIX, 'gw-1'); // Idempotent.
-    await enableAccess(etcd.administration);
-    await enableAccess(etcd.administration);
+    await grantGatewayAccess(etcd.administration, PREFIX, 'gw-1');
+    await grantGatewayAccess(etcd.administration, PREFIX, 'gw-1'); // Idempotent.
+    await enableAuthentication(etcd.administration);
+    await enableAuthentication(etcd.administration);
     one = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
     const knows = () => put(one, 'head').then(Boolean, () => false);
     await until(knows, 10_000, () => 'the gateway is not let in');
@@ -199,8 +199,8 @@ describe('authorisation', () => {
   it('an unknown user has no access, and neither has a removed gateway', async () => {
     const stranger = etcd.quorum({ credentials: etcd.clients.credentials('stranger') });
     await assert.rejects(stranger.range({ key: 'head' }), denied);
-    await dismissGateway(etcd.administration, 'gw-1');
-    await dismissGateway(etcd.administration, 'gw-1'); // Idempotent.
+    await revokeGatewayAccess(etcd.administration, 'gw-1');
+    await revokeGatewayAccess(etcd.administration, 'gw-1'); // Idempotent.
     await assert.rejects(one.range({ key: 'head' }), denied);
     await assert.rejects(put(one, 'head'), denied);
   });

@@ -13,7 +13,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { commandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
@@ -38,7 +38,7 @@ export interface MembersOptions {
 }
 
 interface TestMember {
-  readonly start: MemberStart;
+  readonly start: MemberStartOptions;
   /** `localhost:port` for clients. */
   readonly address: string;
   readonly log: string;
@@ -224,8 +224,8 @@ function memberStart(
   { folder, clients, peers }: { folder: string; clients: TestAuthority; peers: TestAuthority },
   index: number,
   ports: readonly number[],
-  self: MemberStart['self'],
-): MemberStart {
+  self: MemberStartOptions['self'],
+): MemberStartOptions {
   const server = clients.issueServer(`server-${index}`);
   const peer = peers.issueServer(`peer-${index}`);
   return {

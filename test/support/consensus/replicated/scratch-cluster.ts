@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Position } from '#consensus/event-log.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { recordOfEvent } from '#consensus/replicated/replica-store.ts';
 import { ReplicatedEventLog, type ReplicatedLogOptions } from '#consensus/replicated/replicated-event-log.ts';
 import { type KeyRing, type Signer, signerOf } from '#consensus/signing.ts';
@@ -45,7 +45,7 @@ export class ScratchCluster {
   /** `client` creates clients for a quorum other than the fake one. */
   static async form(client?: () => KeyValueQuorum): Promise<ScratchCluster> {
     const cluster = new ScratchCluster(await scratchFolder(), client);
-    await formLog(cluster.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
+    await initialiseLog(cluster.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
     return cluster;
   }
 

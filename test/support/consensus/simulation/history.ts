@@ -1,18 +1,18 @@
 /** The ordered history of requests and responses, and the invariants that it must satisfy at the end. */
 import assert from 'node:assert/strict';
 import { NO_HASH } from '#consensus/event-codec.ts';
-import type { Appended, Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
+import type { AppendResult, ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 
 export type Outcome =
-  | { readonly kind: 'recorded'; readonly appended: Appended }
+  | { readonly kind: 'recorded'; readonly appended: AppendResult }
   /** Definitely not applied. `actual` comes from a failed expectation. */
   | { readonly kind: 'refused'; readonly actual: bigint }
   | { readonly kind: 'failed' }
   | { readonly kind: 'unknown' };
 
 export interface Told {
-  readonly batch: readonly Draft[];
-  readonly expect: Expect;
+  readonly batch: readonly NewEvent[];
+  readonly expect: ExpectedVersion;
   /** The sequence number of the first call, among all calls and responses. */
   readonly calledAt: number;
   /** The sequence number of the last response, or of the end of the run if there was none. */
@@ -29,7 +29,7 @@ export class History {
     return this.#order;
   }
 
-  call(batch: readonly Draft[], expect: Expect): Told {
+  call(batch: readonly NewEvent[], expect: ExpectedVersion): Told {
     const told: Told = { batch, expect, calledAt: this.tick(), answeredAt: 0, outcome: { kind: 'unknown' } };
     this.told.push(told);
     return told;

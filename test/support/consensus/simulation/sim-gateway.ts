@@ -2,12 +2,12 @@
 import { hash as digestOf } from 'node:crypto';
 import { decodeRecord } from '#consensus/event-codec.ts';
 import type { SealedEvent } from '#consensus/event-group.ts';
-import type { Appended, Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
+import type { AppendResult, ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
 import { AckWriter } from '#consensus/replicated/ack-writer.ts';
 import { Replica } from '#consensus/replicated/replica.ts';
-import { followingEvent, type ReplicaStore } from '#consensus/replicated/replica-store.ts';
+import { decodeNextEvent, type ReplicaStore } from '#consensus/replicated/replica-store.ts';
 import type { Signer } from '#consensus/signing.ts';
 import type { FakeClient, FakeQuorum } from '../fake-quorum.ts';
 import type { QuorumFaults } from '../quorum-faults.ts';
@@ -60,7 +60,7 @@ export class SimGateway {
     this.begin();
   }
 
-  append(batch: readonly Draft[], expect: Expect): Promise<Appended> {
+  append(batch: readonly NewEvent[], expect: ExpectedVersion): Promise<AppendResult> {
     return this.replica.append(batch, expect);
   }
 
@@ -95,7 +95,7 @@ export class SimGateway {
       generation: 1,
       signer,
       verify: control === 'signatures' ? () => true : holds,
-      follows: control === 'chain' ? unchained : followingEvent,
+      follows: control === 'chain' ? unchained : decodeNextEvent,
       changesKeys: () => false,
       mayWrite: () => true,
       onStored: () => {},

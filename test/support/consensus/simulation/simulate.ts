@@ -2,9 +2,9 @@
  * One simulation run, derived from one seed: gateways on the fake quorum, callers that append, and a nemesis. The
  * history is checked at the end. The same seed always gives exactly the same run.
  */
-import type { Draft, Expect, LogError } from '#consensus/event-log.ts';
+import type { ExpectedVersion, LogError, NewEvent } from '#consensus/event-log.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { FakeQuorum } from '../fake-quorum.ts';
 import { chanceOfFaults, type FaultRates, NO_FAULTS, type QuorumFaults } from '../quorum-faults.ts';
 import { CLUSTER } from '../scratch-log.ts';
@@ -65,7 +65,7 @@ class Simulation {
 
   async #play(): Promise<SimReport> {
     const chance = this.#chance;
-    await formLog(this.#quorum.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
+    await initialiseLog(this.#quorum.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
     const faults = this.#faults();
     const context = {
       ...{ clock: this.#clock, chance, quorum: this.#quorum, faults, control: this.#control },
@@ -185,7 +185,7 @@ class Simulation {
     }
   }
 
-  #expectation(gateway: SimGateway, stream: string): Expect {
+  #expectation(gateway: SimGateway, stream: string): ExpectedVersion {
     const chance = this.#chance;
     if (chance.happens(0.4)) return 'any';
     if (chance.happens(0.2)) return { head: gateway.disk.head.position };
@@ -193,7 +193,7 @@ class Simulation {
     return { stream, version: chance.happens(0.1) ? chance.below(6) : known };
   }
 
-  #draft(stream: string): Draft {
+  #draft(stream: string): NewEvent {
     this.#ids += 1;
     const id = `id-${this.#ids}`;
     return { id, stream, kind: 'X', schema: 1, atMs: 1, actor: 'a', reason: '', payload: PAYLOAD };
@@ -243,7 +243,7 @@ class Simulation {
 }
 
 /** Refused because of a version that is already behind, so it can never have been recorded. */
-function isOutrun(outcome: Outcome, expect: Expect): boolean {
+function isOutrun(outcome: Outcome, expect: ExpectedVersion): boolean {
   if (outcome.kind !== 'refused' || expect === 'any') return false;
   return outcome.actual > ('head' in expect ? expect.head : BigInt(expect.version));
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import { EtcdRefusal, failureOf, type RefusalReason } from '#consensus/etcd/call-failure.ts';
+import { EtcdRefusal, errorFromStatus, type RefusalReason } from '#consensus/etcd/call-failure.ts';
 import { QuorumError, type QuorumErrorCode } from '#consensus/key-value-quorum.ts';
 
 const CASES: readonly (readonly [QuorumErrorCode, keyof typeof status, string])[] = [
@@ -59,13 +59,13 @@ const REFUSALS: readonly (readonly [RefusalReason, keyof typeof status, string])
 describe('a failed call', () => {
   for (const [code, name, text] of CASES)
     it(`${name} "${text}" is ${code}`, () => {
-      const failure = failureOf(status[name], text);
+      const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof QuorumError);
       assert.deepEqual([failure.code, failure.message], [code, text]);
     });
   for (const [reason, name, text] of REFUSALS)
     it(`${name} "${text}" is rejected: ${reason}`, () => {
-      const failure = failureOf(status[name], text);
+      const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof EtcdRefusal);
       assert.deepEqual([failure.reason, failure.message], [reason, text]);
     });

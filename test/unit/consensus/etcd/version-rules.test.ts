@@ -1,7 +1,7 @@
 /** The supported etcd versions, their command lines and the allowed upgrades. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { commandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
 import {
   checkUpgrade,
   checkVersion,
@@ -53,7 +53,7 @@ describe('the etcd version', () => {
   });
 });
 
-const START: MemberStart = {
+const START: MemberStartOptions = {
   self: { name: 'a-00112233', peerUrl: 'https://a.example:2380' },
   members: [
     { name: 'a-00112233', peerUrl: 'https://a.example:2380' },

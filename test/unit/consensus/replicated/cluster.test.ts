@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { encodeMeta, META } from '#consensus/replicated/quorum-keys.ts';
 import type { KeyRing } from '#consensus/signing.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
@@ -91,7 +91,7 @@ describe('gateways on one quorum', () => {
     const [head, old] = [await single.head(), await all(single.read(1n))];
     await single.close();
     const quorum = new FakeQuorum();
-    await formLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
+    await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
     const client = { quorum: quorum.client(), peers: cluster.peersOf(folder) };
     gateway.log = await cluster.open({ folder: `${folder}-single`, signer: gateway.signer }, client);
     assert.deepEqual(await gateway.log.head('quorum'), head);
@@ -153,9 +153,9 @@ describe('gateways on one quorum', () => {
     const other = new FakeQuorum();
     await refused(other, 'no-quorum', /holds no log/);
     const head = { position: 0n, hash: new Uint8Array(32), generation: 1 };
-    await formLog(other.client(), { clusterId: 'another', generation: 1 }, head);
+    await initialiseLog(other.client(), { clusterId: 'another', generation: 1 }, head);
     await refused(other, 'fenced', /another cluster/);
-    await assert.rejects(formLog(other.client(), { clusterId: CLUSTER, generation: 1 }, head), {
+    await assert.rejects(initialiseLog(other.client(), { clusterId: CLUSTER, generation: 1 }, head), {
       code: 'fenced',
     });
   });
@@ -176,7 +176,7 @@ describe('gateways on one quorum', () => {
     await haveAll(two, 2n);
     const head = await two.log.head('local');
     const quorum = new FakeQuorum();
-    await formLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
+    await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     const next = await cluster.reopen(two, { quorum: quorum.client() });
     const { first } = await next.append([draft('a')], { expect: { stream: 'a', version: 1 } });
     const [event] = await all(next.read(first));
@@ -195,7 +195,7 @@ describe('gateways on one quorum', () => {
     ] as const) {
       const quorum = new FakeQuorum();
       const head = { position, hash: Buffer.alloc(32, fill), generation: 1 };
-      await formLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
+      await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
       const log = await cluster.reopen(gateway, { ...IMPATIENT, quorum: quorum.client() });
       assert.match(log.status().reason, reason);
       assert.equal(log.status().writable, false);

@@ -1,7 +1,7 @@
 /** A gateway follows a new generation only if its own log is a prefix of the new history. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
 import {
   eventually,
@@ -31,7 +31,7 @@ describe('a gateway that returns from an older generation', () => {
   const recover = async (): Promise<void> => {
     survivor.log = await cluster.open(survivor, { timing: { ...SHORT_TIMING, lookTimeoutMs: 100 } });
     const head = await survivor.log.head('local');
-    await formLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
+    await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     await cluster.reopen(survivor, { quorum: quorum.client() });
     await survivor.log.append([draft('new'), draft('new'), draft('new')], { expect: 'any' });
   };

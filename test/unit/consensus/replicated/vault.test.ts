@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { VaultStore } from '#consensus/local-log.ts';
-import { formLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedVault } from '#consensus/replicated/replicated-vault.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
 import { chanceOfFaults } from '../../../support/consensus/quorum-faults.ts';
@@ -110,7 +110,7 @@ describe('the vault of a cluster', () => {
     await one.log.vault.delete('data-key/a');
     const head = await one.log.head('local');
     const quorum = new FakeQuorum();
-    await formLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
+    await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     // Regardless of which gateway reaches the new quorum first.
     two.log = await cluster.open(two, { quorum: quorum.client() });
     await eventually(

@@ -22,7 +22,7 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { stepOf } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 
 export interface GuardedAction {
   readonly act: GuardedAct;
@@ -41,7 +41,7 @@ export async function withApproval<T>(
   const approvalId = await requestApproval(deps, action, by);
   if (approvalId !== null) {
     const command = { type: 'UseApproval', by: by.actor, digest: digestOf(action) } as const;
-    await perform(deps, approvalDecider, approvalStream(approvalId), command, stepOf(by, 'approval'));
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'approval'));
   }
   return run();
 }
@@ -79,7 +79,7 @@ export async function requestApproval(
   const approvalId = ownRequests[0]?.facts.approvalId ?? randomUUID();
   if (ownRequests.length === 0) {
     const command = { type: 'AskApproval', approvalId, act, about, digest, by: by.actor } as const;
-    await perform(deps, approvalDecider, approvalStream(approvalId), command, stepOf(by, 'ask'));
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'ask'));
   }
   throw new AdminRefusal(
     'needs-consent',

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { hashPassword, readablePassword } from './password.ts';
 
@@ -25,7 +25,7 @@ export async function ensureFirstOperator(
   const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
   // Enabled only on new gateways, because confirmation prompts would break existing scripts.
   const policy = { secondFactor: false, confirmDangerous: true };
-  if (readsFormat() >= SIGN_IN_FORMAT)
+  if (maxReadableFormat() >= SIGN_IN_FORMAT)
     await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
   const added = await execute(
     ledger,

@@ -14,7 +14,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { requestTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { appendWithRetry, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, errorCode, toNewEvent } from '#node/storage/ledger/execute.ts';
 
 const RETRY_MS = MINUTE_MS; // Delay after a failure.
 
@@ -47,7 +47,7 @@ export function checkpointStampJob(
       reason: '',
       atMs: event.at,
     };
-    const draft = draftOf(stampsDecider, STAMPS_STREAM, event, meta, 0);
+    const draft = toNewEvent(stampsDecider, STAMPS_STREAM, event, meta, 0);
     await appendWithRetry(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch(
       (error) => {
         if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.

@@ -23,7 +23,7 @@ import {
 import { generateKey } from '#node/pki/ca/generate-key.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, toNewEvent } from '#node/storage/ledger/execute.ts';
 
 /** A TXT record to publish. */
 export interface DkimRecord {
@@ -195,7 +195,7 @@ async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Ac
   const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
   if (decision.kind === 'refused') throw refusal(decision.refusal);
   const events = decision.events.map((event, index) =>
-    draftOf(dkimDecider, stream, event, by, generated.length + index),
+    toNewEvent(dkimDecider, stream, event, by, generated.length + index),
   );
   await appendWithRetry(deps.ledger, [...generated.map(({ draft }) => draft), ...events], {
     stream,

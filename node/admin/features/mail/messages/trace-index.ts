@@ -11,7 +11,7 @@
 import { mkdirSync } from 'node:fs';
 import { ClassicLevel } from 'classic-level';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
@@ -55,7 +55,7 @@ function indexKeys(parts: MailParts, spoolId: string): string[] {
 export async function openTraceIndex(
   folders: TraceFolders,
   log: Log,
-  keptDays = KEPT_DAYS_MAX,
+  keptDays = RETENTION_DAYS_MAX,
 ): Promise<TraceIndex> {
   mkdirSync(folders.index, { recursive: true, mode: FOLDER_MODE });
   const store: Store = new ClassicLevel(folders.index);

@@ -14,7 +14,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
-import { stepOf } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
 import {
   isHeldAction,
@@ -186,7 +186,7 @@ export function clusterQueue(
     async actOnMany({ ids, ...request }, by) {
       const actOn = (id: string): Promise<ActEnd> => {
         // Two parts of one message are recorded in the same stream, so each needs its own request ID.
-        const step: Actor = stepOf(by, id);
+        const step: Actor = metaForStep(by, id);
         return act({ ...request, id }, step).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
           // Catch unexpected errors too: the caller must still learn what happened to the other messages.

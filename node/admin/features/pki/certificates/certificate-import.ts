@@ -26,7 +26,7 @@ import {
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor, updatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
@@ -250,7 +250,7 @@ async function assignBestKeys(
   const command =
     technology === 'smime' ? bestSmime(deps, address, by) : await bestOpenPgp(deps, address, by);
   if (!command) return;
-  const meta = stepOf(by, `${technology}|${addressKey(address)}`);
+  const meta = metaForStep(by, `${technology}|${addressKey(address)}`);
   const done = await execute(deps.ledger, personDecider, personStream(addressKey(address)), command, meta);
   if (done.kind === 'refused') throw refusal(done.refusal);
 }

@@ -9,7 +9,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './import-notes.ts';
@@ -36,7 +36,7 @@ export async function importCertificate(
     keyKnownFor: deps.models.certificates.addressesOfKey(facts.publicKeySha256),
     at: by.atMs,
   };
-  const meta = stepOf(by, index);
+  const meta = metaForStep(by, index);
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
   return { ...base, outcome: 'imported', note: noteOn(deps, facts, by.atMs) };
@@ -75,7 +75,7 @@ async function trustKnown(
   if (trust === 'distrusted') return { outcome, note: 'It is distrusted. Trust it to use it again.' };
   if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
   if (facts.usages.includes('ca')) return { outcome, note: noteOn(deps, facts, by.atMs) };
-  const meta = stepOf(by, index);
+  const meta = metaForStep(by, index);
   const command = { type: 'TrustCertificate' as const, at: by.atMs };
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };

@@ -5,23 +5,17 @@
  * named in data that only `keys` can extract, so the secret gets its own subject. Each user has a separate record of
  * the key, so renewing or revoking one does not affect the others.
  */
-import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
-import {
-  importSubject,
-  type KeyCommand,
-  type KeyFacts,
-  keyRecordDecider,
-  keyStream,
-} from '#domain/pki/keys/key-record.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import type { SecretEventRef } from '#node/pki/keys/port.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { importSubject, keyRecordDecider, keyStream, type KeyCommand, type KeyFacts } from '#domain/pki/keys/key-record.ts';
+import { personDecider, personStream, type PersonCommand } from '#domain/users/person.ts';
+import { randomUUID } from 'node:crypto';
+import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type Actor } from '#node/admin/server/api/admin-request.ts';
+import { type SecretEventRef } from '#node/pki/keys/port.ts';
 
 export interface SealTarget {
   readonly subject: string;
@@ -93,12 +87,12 @@ export async function recordOwnKey(
     origin,
     at: by.atMs,
   };
-  const meta = stepOf(by, `key|${keyId}`);
+  const meta = metaForStep(by, `key|${keyId}`);
   const done = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
   if (done.kind === 'refused') throw refusal(done.refusal);
   if (active) {
     const retire = { type: 'RetireKey', at: by.atMs } as const;
-    const retireMeta = stepOf(meta, 'retire');
+    const retireMeta = metaForStep(meta, 'retire');
     await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, retireMeta);
   }
   return { keyId, isNew: true, problem: null };
@@ -123,7 +117,7 @@ async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promis
   const key = addressKey(address);
   const { language } = domain.settings;
   const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
-  const meta = stepOf(by, `person|${key}`);
+  const meta = metaForStep(by, `person|${key}`);
   const done = await execute(deps.ledger, personDecider, personStream(key), command, meta);
   return done.kind === 'refused' ? refusal(done.refusal).message : null;
 }

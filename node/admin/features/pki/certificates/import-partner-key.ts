@@ -8,7 +8,7 @@ import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';
 import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
@@ -32,7 +32,7 @@ export async function importPartnerKey(
     revoked: key.status === 'revoked',
     at: by.atMs,
   };
-  const meta = stepOf(by, `openpgp|${index}`);
+  const meta = metaForStep(by, `openpgp|${index}`);
   const stream = partnerKeyStream(key.fingerprint);
   const done = await execute(deps.ledger, partnerKeyDecider, stream, command, meta);
   if (done.kind === 'refused' && done.refusal === 'revoked' && key.status === 'revoked')
@@ -42,7 +42,7 @@ export async function importPartnerKey(
   if (status === 'untrusted' && key.status === 'valid') {
     // Importing a key that previously arrived by email trusts it.
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
-    await execute(deps.ledger, partnerKeyDecider, stream, trust, stepOf(meta, 'trust'));
+    await execute(deps.ledger, partnerKeyDecider, stream, trust, metaForStep(meta, 'trust'));
     return { ...base, outcome: 'imported', note: 'It was already known from a message and is now trusted.' };
   }
   if (done.events.length === 0) {

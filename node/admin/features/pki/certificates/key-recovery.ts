@@ -20,7 +20,7 @@ import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { exportName } from './certificate-export.ts';
@@ -176,7 +176,7 @@ async function record(
 ): Promise<void> {
   const certificate = newest?.facts.sha256 ?? '';
   const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
-  await execute(ledger, exportDecider, exportStream(keyId), command, stepOf(by, keyId));
+  await execute(ledger, exportDecider, exportStream(keyId), command, metaForStep(by, keyId));
 }
 
 async function filesOf(

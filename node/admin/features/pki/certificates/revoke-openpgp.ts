@@ -5,7 +5,7 @@ import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/p
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { errorCode, stepOf } from '#node/storage/ledger/execute.ts';
+import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';
 import { openPgpKeys, openPgpRenewal } from './lazy-openpgp.ts';
 
@@ -42,7 +42,7 @@ export async function revokeOpenPgp(
   });
   for (const { facts } of own) {
     const command = { type: 'RevokeKey', reason } as const;
-    const step = stepOf(by, facts.keyId);
+    const step = metaForStep(by, facts.keyId);
     const record = (text: { readonly publicKey?: string }): Promise<unknown> =>
       perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...text }, step);
     if (revoked === null) await record({});

@@ -7,7 +7,7 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { stepOf } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';
@@ -25,7 +25,7 @@ export async function trustCertificate(
       trust === 'trusted'
         ? ({ type: 'AddTrustAnchor', sha256, der, subject, notAfter, isCa: true } as const)
         : ({ type: 'RemoveTrustAnchor' } as const);
-    await perform(deps, trustAnchorDecider, anchorStream(sha256), command, stepOf(by, 'anchor'));
+    await perform(deps, trustAnchorDecider, anchorStream(sha256), command, metaForStep(by, 'anchor'));
   }
   const type = trust === 'trusted' ? 'TrustCertificate' : 'DistrustCertificate';
   await perform(deps, certificateDecider, certificateStream(sha256), { type }, by);
@@ -54,5 +54,5 @@ export async function trustPartnerKey(
   const certified = await certifiedKey(publicKey, certifier, certification, by.atMs);
   const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
   const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;
-  await perform(deps, partnerKeyDecider, stream, command, stepOf(by, 'word'));
+  await perform(deps, partnerKeyDecider, stream, command, metaForStep(by, 'word'));
 }

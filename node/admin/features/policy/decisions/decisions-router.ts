@@ -1,7 +1,7 @@
 /** Procedures for past decisions: replaying one, and testing the draft rules against recent ones. */
 import { z } from 'zod';
 import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
-import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 
 const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;
@@ -17,7 +17,7 @@ export const decisionsRouter = router({
     .input(
       z.strictObject({
         mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
-        days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DEFAULT_DAYS),
+        days: z.number().int().min(1).max(RETENTION_DAYS_MAX).default(DEFAULT_DAYS),
       }),
     )
     .mutation(({ ctx, input }) => ctx.services.decisions.compare(input)),

@@ -2,7 +2,7 @@
  * Summarises the cluster's state, as this gateway sees it, in one keyword. The consequences for mail and changes are
  * described in docs/operations/monitoring.md and in the admin UI. Pure.
  */
-import type { LogObstacle } from '#consensus/event-log.ts';
+import type { WriteBlocker } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 
 export const CLUSTER_CONDITIONS = [
@@ -38,7 +38,7 @@ export interface ConditionFacts {
     readonly alive: boolean | null;
   }[];
   /** Null if nothing blocks changes. */
-  readonly obstacle: LogObstacle | null;
+  readonly obstacle: WriteBlocker | null;
   readonly shadow: 'require' | 'prefer' | 'off';
   /** Whether mail is rejected because no gateway can take a required second copy, or because this gateway was removed. */
   readonly refusing: boolean;

@@ -6,7 +6,7 @@
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterDetails } from '#node/cluster/administration/port.ts';
-import { type ClusterFacts, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
+import { type ClusterFacts, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
 import { readCounts, type ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import { shadowModeOf } from '#node/cluster/shadow/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -60,7 +60,7 @@ export function clusterSummary(
 
 export function memberRows(facts: ClusterFacts): ClusterMemberRow[] {
   const { view } = facts;
-  const seen = seenMembers(facts);
+  const seen = observedMembers(facts);
   return view.members.map((member, index) => {
     const { node, site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts } = member;
     const { position, ...cached } = seen[index]!;

@@ -7,7 +7,7 @@ import { allAlerts, isReady } from '#node/admin/features/monitoring/status/statu
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
+import { type ObservedMember, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { type GatewayFacts, gatewayFacts, type Survey } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
@@ -32,7 +32,7 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
       cluster.details(),
       ledger.status(),
     ]);
-    return { view, settling, members: seenMembers({ view, log, engine }) };
+    return { view, settling, members: observedMembers({ view, log, engine }) };
   }
 
   async function unwell(status: GatewayStatus): Promise<string> {
@@ -94,7 +94,7 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
   };
 }
 
-function lagOf({ role, behind, engine }: SeenMember): string {
+function lagOf({ role, behind, engine }: ObservedMember): string {
   if (behind !== 0) return `its event log is ${behind} events behind`;
   return role !== 'voter' || (engine?.answers && engine.state === 'voter') ? '' : 'its etcd does not vote';
 }

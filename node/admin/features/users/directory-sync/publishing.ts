@@ -9,7 +9,7 @@ import { publishingPreview, writePlanned } from '#node/admin/features/users/dire
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { stepOf } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SyncPreview } from './directories-types.ts';
 import { type FoundEntries, type ReadingPorts, requestTo, userOf } from './read-entries.ts';
@@ -50,7 +50,7 @@ export async function publish(
   const { settings, server } = plan;
   try {
     const request = requestTo(server, settings, await userOf(deps, settings));
-    return await writePlanned(deps, request, plan, stepOf(by, 'published'));
+    return await writePlanned(deps, request, plan, metaForStep(by, 'published'));
   } catch (error) {
     return publishingPreview(plan, [(error as Error).message]);
   }

@@ -1,19 +1,15 @@
 /** Reads all users and groups from the first of a directory's servers that responds. */
 
-import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
-import type { DirectorySettings } from '#domain/users/directories.ts';
-import { entryKey } from '#domain/users/list-entry.ts';
-import {
-  type ServerRequest,
-  searchCertificates,
-  searchServer,
-} from '#node/admin/features/users/directory/read-server.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
-import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import { domainAbove } from '#node/platform/fetch/directory-base.ts';
-import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { STATE_ATTRIBUTES } from './accounts.ts';
+import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
+import { domainDnOf } from '#node/platform/fetch/directory-base.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
+import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { searchCertificates, searchServer, type ServerRequest } from '#node/admin/features/users/directory/read-server.ts';
+import { type DirectoryEntry, type DirectoryResult, type FetchFailure, type FetchPort } from '#node/platform/fetch/port.ts';
+import { type DirectorySettings } from '#domain/users/directories.ts';
+import { type KeysPort } from '#node/pki/keys/port.ts';
 
 const keyOf = (dn: string): string => entryKey(normaliseDn(dn));
 const nameOf = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));
@@ -149,7 +145,7 @@ export async function searchGroups(
   people: readonly DirectoryEntry[],
 ): Promise<DirectoryResult> {
   const groupsInBase = await searchServer(fetch, { ...request, what: 'groups', filter });
-  const domain = domainAbove(request.base);
+  const domain = domainDnOf(request.base);
   if (groupsInBase.kind !== 'ok' || domain === request.base) return groupsInBase;
   const all = await searchServer(fetch, { ...request, what: 'groups', filter, base: domain });
   if (isAccessDenied(all)) return groupsInBase;

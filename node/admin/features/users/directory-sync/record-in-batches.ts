@@ -4,7 +4,7 @@
  * Each batch expects the event log head at which it was decided, because a message or an operator may change the same
  * streams concurrently.
  */
-import { BATCH_EVENTS_MAX, type Draft } from '#consensus/event-log.ts';
+import { BATCH_EVENTS_MAX, type NewEvent } from '#consensus/event-log.ts';
 import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { appendWithRetry, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
 
@@ -13,7 +13,7 @@ const ATTEMPTS_MAX = 100; // Per batch; every message that needs a new key moves
 export type BatchDeps = Pick<ServiceDeps, 'ledger' | 'feed' | 'models'>;
 
 /** Decides from the current read models. `first` is the index of the change's first event in the batch. */
-type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => Draft[];
+type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => NewEvent[];
 
 /** Resolves once the read models reflect all changes. */
 export async function recordInBatches<T>(
@@ -40,7 +40,7 @@ async function recordBatch<T>(
   for (let attempt = 1; ; attempt++) {
     await awaitReadModels(deps);
     const head = deps.models.position;
-    const drafts: Draft[] = [];
+    const drafts: NewEvent[] = [];
     const touched = new Set<string>();
     let count = 0;
     for (; from + count < changes.length; count++) {

@@ -1,16 +1,16 @@
 /** Records a directory's seat changes, each in the user's stream. */
 
-import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { Decider, Instant } from '#domain/kernel/decider.ts';
-import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
+import { metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import type { SeatChange } from './plan-seats.ts';
-import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
+import { personDecider, personStream, type PersonCommand } from '#domain/users/person.ts';
+import { recordInBatches, type BatchDeps } from './record-in-batches.ts';
+import { type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { type NewEvent } from '#consensus/event-log.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type SeatChange } from './plan-seats.ts';
 
 export const recordSeats = (
   deps: BatchDeps,
@@ -18,7 +18,7 @@ export const recordSeats = (
   changes: readonly SeatChange[],
   meta: CommandMeta,
 ): Promise<void> =>
-  recordInBatches(deps, inOrder(changes), stepOf(meta, 'seats'), (change, changeMeta, first) =>
+  recordInBatches(deps, inOrder(changes), metaForStep(meta, 'seats'), (change, changeMeta, first) =>
     draftsOf(deps.models, directory, change, changeMeta, first),
   );
 
@@ -49,10 +49,10 @@ function draftsOf(
   change: SeatChange,
   meta: CommandMeta,
   first: number,
-): Draft[] {
+): NewEvent[] {
   const { people } = models;
   const at = meta.atMs;
-  const drafts: Draft[] = [];
+  const drafts: NewEvent[] = [];
   const decide = <C, E extends { readonly type: string }, S, R extends string>(
     decider: Decider<C, E, S, R>,
     stream: string,
@@ -63,7 +63,7 @@ function draftsOf(
       const decision = decider.decide(command, state);
       if (decision.kind === 'refused') continue; // A concurrent change; the next sync will see it.
       for (const event of decision.events) {
-        drafts.push(draftOf(decider, stream, event, meta, first + drafts.length));
+        drafts.push(toNewEvent(decider, stream, event, meta, first + drafts.length));
         state = decider.evolve(state, event);
       }
     }

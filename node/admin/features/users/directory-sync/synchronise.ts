@@ -33,7 +33,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
-import { appendWithRetry, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
@@ -77,7 +77,7 @@ export async function synchronise(
   );
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
-    const meta = stepOf(by, areListed ? 'listed' : 'new');
+    const meta = metaForStep(by, areListed ? 'listed' : 'new');
     const unknown = areListed ? [] : certificates.unknown;
     return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
   };
@@ -120,8 +120,8 @@ async function importList(
     };
     const decision = peopleListDecider.decide(command, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
-    const meta = stepOf(by, `${kind}|${from}`);
-    const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
+    const meta = metaForStep(by, `${kind}|${from}`);
+    const drafts = decision.events.map((event, n) => toNewEvent(peopleListDecider, stream, event, meta, n));
     await appendWithRetry(deps.ledger, drafts, { stream, version }).catch(throwRefusal);
     state = decision.events.reduce(peopleListDecider.evolve, state);
     version = state.version;
@@ -146,7 +146,7 @@ export async function sendDirectoryCommand(
   command: Undated<DirectoriesCommand>,
   by: Actor,
 ): Promise<void> {
-  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, stepOf(by, command.type));
+  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, metaForStep(by, command.type));
 }
 
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
@@ -176,7 +176,7 @@ async function recordClientCertificates(
 ): Promise<void> {
   const { certificates, directories } = deps.models;
   const at = meta.atMs;
-  const metaFor = (what: string): CommandMeta => stepOf(meta, what);
+  const metaFor = (what: string): CommandMeta => metaForStep(meta, what);
   await recordInBatches(deps, unknown, metaFor('certificates'), (facts, changeMeta, first) => {
     const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(
@@ -186,7 +186,7 @@ async function recordClientCertificates(
     if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
     const stream = certificateStream(facts.sha256);
     return decision.events.map((event, n) =>
-      draftOf(certificateDecider, stream, event, changeMeta, first + n),
+      toNewEvent(certificateDecider, stream, event, changeMeta, first + n),
     );
   });
   const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
@@ -200,7 +200,7 @@ async function recordClientCertificates(
     if (decision.kind === 'refused' || directories.named(directory) === null) return [];
     const stream = clientCertificatesStream(directory);
     return decision.events.map((event, n) =>
-      draftOf(clientCertificatesDecider, stream, event, changeMeta, first + n),
+      toNewEvent(clientCertificatesDecider, stream, event, changeMeta, first + n),
     );
   });
 }

@@ -1,7 +1,7 @@
 /** Reads users or groups from a directory server (LDAP, Active Directory). */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
+import { baseOf, domainDnOf } from '#node/platform/fetch/directory-base.ts';
 import type {
   DirectoryEntry,
   DirectoryResult,
@@ -108,7 +108,7 @@ export async function searchServer(
   const people = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
   const groups = {
     ...common,
-    base: domainAbove(base),
+    base: domainDnOf(base),
     scope: 'sub',
     inPages: entriesMax === undefined,
   } as const;

@@ -6,7 +6,7 @@ import {
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { stepOf } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { type CertificatesPreview, type CertificatesRequest, sample } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
 import { directoryRefusal, searchServer, serverOf } from './read-server.ts';
@@ -52,7 +52,13 @@ export async function writePlanned(
       .filter(({ change }) => !rejected.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
     const command = { type: 'RecordWrittenCertificates', server: request.server, entries } as const;
-    await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, stepOf(by, at));
+    await perform(
+      deps,
+      directoryCertificatesDecider,
+      DIRECTORY_CERTIFICATES_STREAM,
+      command,
+      metaForStep(by, at),
+    );
   }
   return publishingPreview(plan, refused);
 }

@@ -1,15 +1,15 @@
 /** Finds all data about one address: what an erasure removes and what it must keep. docs/operations/erasure.md explains why. */
+import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
-import { entryKey } from '#domain/users/list-entry.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
-import type { OwnKey } from '#projections/own-keys.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { type ClusterClient } from '#node/cluster/administration/client.ts';
+import { type Erasable, type ErasedKind, type Remaining, type RemainingKind } from '#domain/users/erasure/erasure.ts';
+import { type OwnKey } from '#projections/own-keys.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 /**
  * The keys and certificates that are erased with an address, and counts of those that must stay.
@@ -171,8 +171,8 @@ async function findRetainedData(
   addRemaining('log', true);
   addRemaining('backups', true);
   // Each gateway in a cluster has its own settings, so report the maximum.
-  addCounted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
-  addCounted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
+  addCounted('traces', isCluster ? RETENTION_DAYS_MAX : settings.protect.tracesKeptDays);
+  addCounted('decisions', isCluster ? RETENTION_DAYS_MAX : settings.protect.decisionsKeptDays);
   addRemaining('memory', hasSecrets);
   addRemaining('cluster', isCluster && hasSecrets);
   addRemaining(

@@ -21,7 +21,7 @@ import {
   toRefusal,
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
-import { execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { addressOf, domainOf } from './parse-address.ts';
 import { type ListedUser, parseUserList } from './user-list.ts';
 
@@ -91,7 +91,7 @@ async function enroll(deps: ServiceDeps, person: ListedUser, by: Actor): Promise
     const name = person.name.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').slice(0, NAME_CHARS_MAX);
     const { language } = domain.settings;
     const command = { type: 'EnrolPerson' as const, address, name, language, at: by.atMs };
-    const meta = stepOf(by, address);
+    const meta = metaForStep(by, address);
     const done = await execute(deps.ledger, personDecider, personStream(address), command, meta);
     if (done.kind === 'refused') throw refusal(done.refusal);
     return { address, outcome: done.events.length > 0 ? 'enrolled' : 'already-known', note: '' };
@@ -137,7 +137,13 @@ export function usersService(deps: ServiceDeps) {
       const person = await perform(deps, personDecider, stream, command, by);
       // From now on, the seat is managed by operators rather than a directory.
       if (person.status === 'enrolled' && person.link) {
-        await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null }, stepOf(by, 'link'));
+        await perform(
+          deps,
+          personDecider,
+          stream,
+          { type: 'LinkPerson', link: null },
+          metaForStep(by, 'link'),
+        );
       }
     },
     /** Enrols everyone in a CSV or LDIF file. A rejected row does not stop the others. */

@@ -14,7 +14,7 @@ import type { Method } from '#domain/policy/facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import { type HeldMail, holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { type HeldMail, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 
 const dataSync = promisify(fdatasync);
@@ -39,7 +39,7 @@ export async function holdMail(
   mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
   const addresses = recipients.map((r) => r.address);
   const holdId = holdIdOf(header.spoolId, addresses);
-  const path = sealedOf(layout, holdId);
+  const path = heldFileOf(layout, holdId);
   const sealer = new Sealer(readFileSync(layout.spoolPublicKey));
   const fd = openSync(`${path}.tmp`, 'w', FILE_MODE);
   try {

@@ -3,10 +3,13 @@
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { Done } from '#node/cluster/shadow/done-recipients.ts';
+import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { quarantinedIn, skippedRules } from '#node/cluster/shadow/progress.ts';
 
-export function openRecipients(header: SpoolHeader, done: Done): { open: SpoolHeader; bounced: SpoolHeader } {
+export function openRecipients(
+  header: SpoolHeader,
+  done: PriorProgress,
+): { open: SpoolHeader; bounced: SpoolHeader } {
   const all = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
   const waiting = new Set(done.waiting.map((address) => address.toLowerCase()));
   // When a rule has redirected the message, the waiting addresses do not tell whose delivery is open.

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
-import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
@@ -98,8 +98,8 @@ describe('a message with a copy', () => {
     await until(() => b.shadow.counts().adopted === 2, WITHIN_MS, waiting('not adopted'));
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(whole), sgf(partly)].sort());
     assert.deepEqual(cluster.spoolOf('a'), { epoch: 2, owner: 'b' });
-    assert.deepEqual([...(readDone(b.layout, partly)?.recipients ?? [])], ['x@example.com']);
-    assert.equal(readDone(b.layout, whole), null);
+    assert.deepEqual([...(readPriorProgress(b.layout, partly)?.recipients ?? [])], ['x@example.com']);
+    assert.equal(readPriorProgress(b.layout, whole), null);
   });
 
   it('is copied to a third gateway after adoption', async () => {

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { forgetDone, readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
@@ -23,7 +23,7 @@ import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { goneFromQueue, listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { FakeGateway } from './fake-cluster.ts';
 
@@ -38,7 +38,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
 
   function recipientsOf(spoolId: string, path: string): string[] {
     const all = readFileSync(path, 'utf8').split(',');
-    const done = readDone(layout, spoolId);
+    const done = readPriorProgress(layout, spoolId);
     const header = {
       envelope: { recipients: all.map((address) => ({ address })) },
     } as unknown as SpoolHeader;
@@ -60,14 +60,14 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
         reason: 'test',
         heldAtMs: 1,
       });
-      writeFileSync(sealedOf(layout, holdId), address);
+      writeFileSync(heldFileOf(layout, holdId), address);
       return null;
     }
     const queueId = queueIdOf(spoolId, index, [address]);
     if (goneFromQueue(layout).has(queueId)) return queueId; // `send` drops such a file.
     writeFileSync(queueFile(queueId), address);
     const recipients = [{ address, state: 'waiting' }];
-    const held = onHoldIn(readDone(layout, spoolId)?.left ?? []).has(address);
+    const held = onHoldIn(readPriorProgress(layout, spoolId)?.left ?? []).has(address);
     journal({ queueId, spoolId, kind: 'mail', recipients, attempts: 1, queuedAtMs: 1, held, lastAnswer: '' });
     return queueId;
   }
@@ -86,7 +86,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       };
     });
     renameSync(path!, kept!);
-    forgetDone(layout, spoolId);
+    removePriorProgress(layout, spoolId);
     const queued = recipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
     await gateway.tell({
       type: 'decided',

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { queuedBeforeInit } from '#node/admin/features/system/cluster/uncopied-messages.ts';
-import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
@@ -151,11 +151,11 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     await cluster.end('a');
     const { layout } = cluster.at('b');
     await until(
-      () => readDone(layout, id) !== null,
+      () => readPriorProgress(layout, id) !== null,
       60_000,
       () => 'not adopted',
     );
-    const { recipients, bounced, left } = readDone(layout, id)!;
+    const { recipients, bounced, left } = readPriorProgress(layout, id)!;
     assert.deepEqual([[...recipients], [...bounced], left.has(notice)], [[HELD, LATER], [HELD_TOO], true]);
   });
 });

@@ -9,7 +9,7 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { nextHop } from '#node/platform/fetch/http-client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { parseRetryAfter, retryHolds } from '#node/platform/fetch/retry-after.ts';
+import { parseRetryAfter, retryAfterGate } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
 interface Seen {
@@ -200,7 +200,7 @@ describe('a download', () => {
 
 it('holds a URL off until Retry-After, for an hour at most', async () => {
   let nowMs = Date.now();
-  const heldOff = retryHolds(() => nowMs);
+  const heldOff = retryAfterGate(() => nowMs);
   const { url, seen } = await serve((response) => response.writeHead(429, { 'retry-after': '86400' }).end());
   const post = (to: string) => heldOff(to, () => guardedPost({ ...posted, url: to }, own));
   await post(url);

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
-import type { Draft, StoredEvent } from '#consensus/event-log.ts';
+import type { NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { canonicalJson, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
@@ -37,7 +37,7 @@ export function memoryLedger(node = 'gateway-1', events: MemoryLedger['events'] 
     identity: async () => ({ node, publicKey: new Uint8Array(32), clusterId: 'test' }),
     readStream: async (stream) => events.get(stream) ?? [],
     async append(drafts, expect) {
-      const [{ stream }] = drafts as [Draft];
+      const [{ stream }] = drafts as [NewEvent];
       const stored = events.get(stream) ?? [];
       if (expect !== 'any' && 'version' in expect && expect.version !== stored.length)
         throw Object.assign(new Error('another version'), { code: 'version-conflict' });

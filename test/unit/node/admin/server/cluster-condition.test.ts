@@ -1,7 +1,7 @@
 /** Deriving the cluster's condition from member availability and from what blocks changes, and its effect on health. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { LogObstacle } from '#consensus/event-log.ts';
+import type { WriteBlocker } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { clusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
@@ -18,7 +18,7 @@ type Word = 'there' | 'away' | 'unknown';
 /** Takes members such as `voter there, witness away`. The first is this gateway. */
 function condition(
   members: string,
-  over: { obstacle?: LogObstacle; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
+  over: { obstacle?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
 ): string {
   const alive: Record<Word, boolean | null> = { there: true, away: false, unknown: null };
   return clusterCondition({

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import {
-  carrySpools,
-  saveSpools,
+  restoreSpoolClaims,
+  saveSpoolClaims,
   saveSpoolsFromQuorum,
 } from '#node/cluster/membership/generation/known-spools.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
@@ -38,16 +38,16 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
 describe('the known spool claims', () => {
   it('are the latest that the quorum reported, and never from an older epoch', async () => {
     const gone = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
-    saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
+    saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
     // After a restart without a quorum, nothing has been reported yet.
-    saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
+    saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await client.txn({
       compare: [],
       success: [{ type: 'put', key: 'spool/c', value: Buffer.from('claimed') }],
     });
-    await carrySpools({ cluster }, client);
+    await restoreSpoolClaims({ cluster }, client);
     const { values } = await client.range({ key: 'spool/', end: 'spool0' });
     assert.deepEqual(
       values.map(({ key, value }) => [key, Buffer.from(value).toString()]),
@@ -67,7 +67,7 @@ describe('the known spool claims', () => {
     }
     await saveSpoolsFromQuorum({ cluster }, old);
     const next = new FakeQuorum().client();
-    await carrySpools({ cluster }, next);
+    await restoreSpoolClaims({ cluster }, next);
     const { values } = await next.range({ key: 'spool/', end: 'spool0' });
     assert.deepEqual(
       values.map(({ key, value }) => [key, Buffer.from(value).toString()]),

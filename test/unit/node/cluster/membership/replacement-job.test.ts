@@ -5,7 +5,7 @@ import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { ReplacementJob } from '#node/cluster/membership/member/replacement-job.ts';
-import type { SeenCluster, SeenMember } from '#node/cluster/membership/member/seen-members.ts';
+import type { ObservedCluster, ObservedMember } from '#node/cluster/membership/member/seen-members.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type RecordedCluster, recordedCluster, WHY } from './recorded-cluster.ts';
@@ -13,9 +13,9 @@ import { type RecordedCluster, recordedCluster, WHY } from './recorded-cluster.t
 let cluster: RecordedCluster;
 let nowMs: number;
 let departure: Departure | null;
-let seen: SeenCluster;
+let seen: ObservedCluster;
 
-const member = (node: string, over: Partial<SeenMember> = {}): SeenMember => ({
+const member = (node: string, over: Partial<ObservedMember> = {}): ObservedMember => ({
   ...{ node, name: node, role: 'gateway', alive: true, behind: 0, engine: null },
   ...over,
 });

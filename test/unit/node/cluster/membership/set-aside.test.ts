@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { etcdSetAside, setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-aside-'));
@@ -19,20 +19,20 @@ const leave = (name: string): void => void mkdirSync(join(layout.etcd, name), { 
 
 describe('etcd data that was set aside', () => {
   it('is initially empty', () => {
-    assert.equal(setEtcdAside(layout, 1), null);
-    assert.equal(etcdSetAside(layout, 1), null);
+    assert.equal(archiveEtcdData(layout, 1), null);
+    assert.equal(archivedEtcdFolder(layout, 1), null);
   });
 
   it('from the previous generation is not evicted by attempts in the current one', () => {
     leave('left-gen1-1000');
     for (let attempt = 0; attempt < 8; attempt++) leave(`left-gen2-${2000 + attempt}`);
     leave('gen2');
-    const newest = setEtcdAside(layout, 2);
+    const newest = archiveEtcdData(layout, 2);
     const left = readdirSync(layout.etcd);
     assert.ok(left.includes('left-gen1-1000'));
     assert.ok(!left.includes('left-gen2-2002'), 'the oldest attempts are gone');
     assert.ok(left.includes('left-gen2-2007'));
-    assert.equal(etcdSetAside(layout, 2), newest);
-    assert.equal(etcdSetAside(layout, 1), join(layout.etcd, 'left-gen1-1000'));
+    assert.equal(archivedEtcdFolder(layout, 2), newest);
+    assert.equal(archivedEtcdFolder(layout, 1), join(layout.etcd, 'left-gen1-1000'));
   });
 });

@@ -20,7 +20,7 @@ import {
   EPOCH_HEADER,
   STATUSES_HEADER,
 } from '#node/cluster/shadow/shadow-protocol.ts';
-import { HOLDER_MS } from '#node/cluster/shadow/timing.ts';
+import { HOLDER_TIMEOUT_MS } from '#node/cluster/shadow/timing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;
@@ -73,7 +73,7 @@ function ownerOf(answer: Answering) {
           spoolId: id,
           sizeBytes: bytes.length,
           body: bytes,
-          timeoutMs: HOLDER_MS,
+          timeoutMs: HOLDER_TIMEOUT_MS,
         }).then(
           ({ status }) => status,
           (error: PeerError) => error.code,
@@ -135,7 +135,7 @@ describe('concurrent copies', () => {
 describe('a holder that receives a batch of copies', () => {
   const [first, second] = mailsOf(2).map(({ id }) => id) as [string, string];
   const asked = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
-    ...{ method: 'POST', path: '/shadow/copies', body, timeoutMs: HOLDER_MS },
+    ...{ method: 'POST', path: '/shadow/copies', body, timeoutMs: HOLDER_TIMEOUT_MS },
     headers: { [EPOCH_HEADER]: '1', [COPIES_HEADER]: copies },
   });
 

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import { promisesIn } from '#node/cluster/shadow/promises.ts';
+import { takeoverPromises } from '#node/cluster/shadow/promises.ts';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { PROMISE_MS_MAX } from '#node/cluster/shadow/timing.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -19,7 +19,7 @@ describe('a promise file emptied by a power failure', () => {
   it('expires after the maximum duration, like one from another boot', () => {
     let nowNs = 0n;
     writeFileSync(join(folder, 'promise.json'), '');
-    const promises = promisesIn({ folderOf: () => folder, bootId: 'this', nowNs: () => nowNs });
+    const promises = takeoverPromises({ folderOf: () => folder, bootId: 'this', nowNs: () => nowNs });
     assert.equal(promises.mayClaim('a'), false);
     nowNs = BigInt(PROMISE_MS_MAX) * 1_000_000n;
     assert.equal(promises.mayClaim('a'), true);

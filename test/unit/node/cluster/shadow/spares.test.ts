@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import { keptOriginals } from '#node/cluster/shadow/kept-originals.ts';
+import { retainedOriginals } from '#node/cluster/shadow/kept-originals.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -85,7 +85,7 @@ describe('the file of a finished original', () => {
     mkdirSync(spoolKept, { recursive: true });
     for (const name of ['done.sgf', 'read.sgf', 'open.sgf', '7.tmp'])
       writeFileSync(join(spoolKept, name), name);
-    const kept = keptOriginals(layout, pino({ level: 'silent' }));
+    const kept = retainedOriginals(layout, pino({ level: 'silent' }));
     kept.end('done', false);
     kept.end('read', true);
     kept.end('unknown', false);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { addressesOnHold } from '#node/cluster/shadow/waiting-messages.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { type HeldMail, holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { type HeldMail, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const recipients = ['bob@partner.example'];
@@ -30,7 +30,7 @@ function onHoldWith(
     heldAtMs: 1,
     ...why,
   });
-  writeFileSync(sealedOf(layout, holdId), '');
+  writeFileSync(heldFileOf(layout, holdId), '');
   return addressesOnHold(layout, () => false).get(spoolId);
 }
 

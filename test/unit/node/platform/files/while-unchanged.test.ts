@@ -4,14 +4,14 @@ import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { whileUnchanged } from '#node/platform/files/while-unchanged.ts';
+import { cacheWhileUnchanged } from '#node/platform/files/while-unchanged.ts';
 
 function watched(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-still-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const counts = { nowMs: 0, readings: 0 };
   t.mock.method(performance, 'now', () => counts.nowMs);
-  const texts = whileUnchanged(
+  const texts = cacheWhileUnchanged(
     (at) => {
       counts.readings += 1;
       return readdirSync(at).map((name) => readFileSync(join(at, name), 'utf8'));

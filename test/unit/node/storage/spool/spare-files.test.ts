@@ -18,13 +18,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { keepSpares, SpareFiles, type SpareKeeper } from '#node/storage/spool/spare-files.ts';
+import { type FileRecycler, fileRecycler, SpareFiles } from '#node/storage/spool/spare-files.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
 let root: string;
 let ready: string;
 let spare: string;
-let keeper: SpareKeeper;
+let keeper: FileRecycler;
 let spares: SpareFiles;
 let sync: FolderSync;
 
@@ -33,7 +33,7 @@ beforeEach(async () => {
   ready = join(root, 'ready');
   spare = join(root, 'spare');
   mkdirSync(ready);
-  keeper = keepSpares(spare);
+  keeper = fileRecycler(spare);
   spares = new SpareFiles(spare);
   sync = await FolderSync.open(ready, spares);
 });
@@ -126,7 +126,7 @@ describe('finishing a message', () => {
     assert.deepEqual(readdirSync(ready), []);
     assert.equal(readdirSync(spare).length, 1024);
     keeper.stop();
-    keeper = keepSpares(spare);
+    keeper = fileRecycler(spare);
     assert.deepEqual(readdirSync(spare), []);
   });
 

@@ -10,7 +10,7 @@ import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { queueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
 import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watcher.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { heldMails, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { heldFileOf, heldMails } from '#node/storage/spool/hold-folder.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -38,7 +38,7 @@ it('bounces a message, or processes it after all if that is requested later', as
   const octets = octetsOf(Buffer.from('Subject: x\r\n\r\nhello\r\n'));
   const { holdId } = await holdMail(layout, header, octets, header.envelope.recipients, why);
   const now = async (): Promise<SpoolHeader> => {
-    const file = await openSealedFile<SpoolHeader>(sealedOf(layout, holdId), (box) =>
+    const file = await openSealedFile<SpoolHeader>(heldFileOf(layout, holdId), (box) =>
       keys.openSealedKey({ box }),
     );
     file.close();
