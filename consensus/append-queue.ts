@@ -17,7 +17,7 @@ function checkBatch(batch: readonly NewEvent[]): void {
   let bytes = 0;
   const ids = new Set<string>();
   for (const newEvent of batch) {
-    checkDraft(newEvent);
+    checkEvent(newEvent);
     bytes += newEvent.payload.length;
     ids.add(newEvent.id);
   }
@@ -25,7 +25,7 @@ function checkBatch(batch: readonly NewEvent[]): void {
   if (ids.size !== batch.length) throw new TypeError('duplicate event id in one batch');
 }
 
-function checkDraft(newEvent: NewEvent): void {
+function checkEvent(newEvent: NewEvent): void {
   for (const name of ['id', 'stream', 'kind', 'actor'] as const) {
     if (newEvent[name] === '') throw new TypeError(`${name} of an event is empty`);
     checkText(name, newEvent[name], NAME_BYTES_MAX);
@@ -73,7 +73,7 @@ export class AppendQueue {
     return this.#pending.length;
   }
 
-  /** Settles when the append completes. `arrived` is called once it is queued. */
+  /** Settles when the append completes. `onQueued` is called once it is queued. */
   add(
     request: Pick<PendingAppend, 'batch' | 'expect' | 'signal'>,
     onQueued: (pending: PendingAppend) => void,
@@ -94,7 +94,7 @@ export class AppendQueue {
   }
 
   /**
-   * Extends the group `before` (taken earlier, not yet committed) with as many queued appends as fit. An empty group
+   * Extends the group `alreadyTaken` (taken earlier, not yet committed) with as many queued appends as fit. An empty group
    * always takes at least one. Aborted appends are rejected and skipped.
    */
   take(limits: GroupLimits, alreadyTaken: readonly PendingAppend[] = []): PendingAppend[] {

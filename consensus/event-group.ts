@@ -1,5 +1,6 @@
 /**
- * Validates and seals a group of appends: each batch extends the head, repeats an earlier append or is rejected.
+ * Validates and seals a group of appends: each batch extends the head, repeats an earlier append or is rejected. To
+ * seal an event is to give it a position, a hash and a signature.
  *
  * A batch is validated against the log at the head plus the earlier batches of the group. Its result may therefore
  * depend on the group, and is delivered only once the group is durable.

@@ -28,7 +28,7 @@ export interface NewEvent {
 
 export interface StoredEvent extends NewEvent {
   readonly position: Position;
-  /** Generation of the log, starting at 1. */
+  /** Starts at 1 and increases each time the cluster is recovered from a lost majority. */
   readonly generation: number;
   /** 1-based index of the event within its stream. */
   readonly version: number;

@@ -65,7 +65,7 @@ export class HeadFile {
     this.#slot = slot;
   }
 
-  /** Opens the file for writing. If `fresh` is given, first replaces it with a new file holding that state. */
+  /** Opens the file for writing. If `initialState` is given, first replaces it with a new file holding that state. */
   static async open(path: string, initialState: LogState | null): Promise<HeadFile> {
     if (initialState) {
       const temporaryPath = `${path}.new`;
@@ -105,7 +105,7 @@ export class HeadFile {
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
-  /** Writes within SOON_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
+  /** Writes within COALESCE_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
   writeSoon(state: LogState): void {
     if (this.#deferred) this.#deferred.state = state;
     else

@@ -119,7 +119,7 @@ export class LevelDatabase {
   }
 
   /**
-   * Needed after a failed write, whose partial record would corrupt later records in the same file. `between` runs
+   * Needed after a failed write, whose partial record would corrupt later records in the same file. `whileClosed` runs
    * while the database is closed. Readers wait.
    */
   async reopen(whileClosed: () => Promise<void> = async () => {}): Promise<void> {

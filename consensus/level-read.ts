@@ -13,7 +13,7 @@ const CHUNK_EVENTS = 1000; // About 4 ms of verification before yielding to the 
 const STREAM_EVENTS = 500;
 
 /**
- * Yields events [from, to] in chunks of at most PIECE_EVENTS, each verified and linked to its predecessor. Stops at the
+ * Yields events [from, to] in chunks of at most CHUNK_EVENTS, each verified and linked to its predecessor. Stops at the
  * current head.
  */
 export async function* verifiedChunks(

@@ -1,6 +1,7 @@
 /**
  * Side entries: the vault and the stored checkpoints. They can be changed or removed, so the hash chain cannot cover
- * them. Instead each has a checksum, and the log state holds the XOR of all checksums in each space.
+ * them. Instead each has a checksum, and the log state holds the XOR of all checksums in each space. The vault stores
+ * wrapped keys next to the event log; unlike events, its entries can be erased.
  *
  *   stored value = SHA-256(u32 key length | key | value) | value
  */

@@ -1,6 +1,6 @@
 /**
  * The vault's mutable key space in the log's LevelDB. Values are small, opaque to `consensus/`, and durable once a
- * write resolves.
+ * write resolves. The vault stores wrapped keys next to the event log; unlike events, its entries can be erased.
  */
 import { LogError } from './event-log.ts';
 import { sideRange, vaultKey } from './level-keys.ts';

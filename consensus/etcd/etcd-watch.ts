@@ -102,7 +102,7 @@ export class EtcdWatch implements Watch {
     }
   }
 
-  /** Reports silence as a failure: after `openMs` until the watch is established, then after SILENCE_MS. */
+  /** Reports silence as a failure: after `openMs` until the watch is established, then after IDLE_TIMEOUT_MS. */
   #monitorLiveness(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
     let lastMs = performance.now();
     let timeoutMs = openMs;

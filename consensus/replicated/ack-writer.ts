@@ -1,6 +1,6 @@
 /**
  * Publishes how much of the log is durable on this gateway, as `ack/<node>`. The trimmer waits for it, and in a pair so
- * do the voter's appends.
+ * do the voter's appends. A pair is a cluster of two gateways: one votes and the other is its standby.
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { Head } from '../event-log.ts';

@@ -1,6 +1,7 @@
 /**
  * Encodes an event for the quorum: its whole record or, if reason and payload are large, a short form with the body in
- * a separate blob. Decoding yields the exact original record or nothing.
+ * a separate blob. Decoding yields the exact original record or nothing. The quorum is the etcd cluster that orders the
+ * log.
  *
  *   u8 1 | record
  *   u8 2 | 32 SHA-256 of the body | u32 body length | record with empty reason and payload, real hash and signature

@@ -1,6 +1,7 @@
 /**
  * Starts a generation in an empty quorum by writing its metadata and the head that it continues from. Existing events
- * are not copied; joining gateways fetch them from their peers.
+ * are not copied; joining gateways fetch them from their peers. A generation is the life of one etcd cluster;
+ * recovering from a lost majority starts the next.
  */
 import type { Head } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';

@@ -1,6 +1,7 @@
 /**
  * Turns a sealed group into transactions: one per chunk of each large body, then one for all events and the head. The
- * last compares the blobs' revisions, so it fails if a blob was deleted in the meantime.
+ * last compares the blobs' revisions, so it fails if a blob was deleted in the meantime. To seal an event is to give it
+ * a position, a hash and a signature.
  */
 import type { SealedEvent } from '../event-group.ts';
 import type { CallOptions, Compare, KeyValueQuorum, Operation } from '../key-value-quorum.ts';

@@ -1,7 +1,7 @@
 /**
  * Repairs a damaged local log, at startup or while running: determines the target head, fetches the missing events and
  * swaps in the rebuilt log. If no source is reachable the log is left as it is: its intact part is served and `status`
- * reports the damage.
+ * reports the damage. The quorum is the etcd cluster that orders the log.
  */
 import { join } from 'node:path';
 import { type Head, LogError, type Position } from '../event-log.ts';

@@ -1,7 +1,8 @@
 /**
  * Before a new generation starts from the local log, imports any later events from other gateways' logs and from this
  * gateway's former etcd member. Nothing may be appended meanwhile. Each event's position, chain link and signature are
- * verified, and the import stops at the first that fails.
+ * verified, and the import stops at the first that fails. A generation is the life of one etcd cluster; recovering from
+ * a lost majority starts the next.
  */
 import { SYSTEM_CLOCK } from '#consensus/checkpoints.ts';
 import { StreamVersions } from '#consensus/event-group.ts';

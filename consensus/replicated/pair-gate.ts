@@ -1,7 +1,7 @@
 /**
  * Synchronous replication for a pair without a witness. While the standby is alive (`alive/<standby>`), the only voter
  * acknowledges an append once it is durable on the standby too. Otherwise the voter continues alone and counts the
- * unreplicated events.
+ * unreplicated events. A pair is a cluster of two gateways.
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { Position } from '../event-log.ts';

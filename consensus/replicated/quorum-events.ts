@@ -1,6 +1,6 @@
 /**
  * Reads events from the quorum: from those buffered by the watch or else by a range read, with large bodies resolved
- * from blobs. The tail verifies them.
+ * from blobs. The tail verifies them. The quorum is the etcd cluster that orders the log.
  */
 import type { Position } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, keyAfter } from '../key-value-quorum.ts';

@@ -1,6 +1,7 @@
 /**
  * Replicates the quorum's log into the local one. An event is stored only if it has the next position, links to its
- * predecessor's hash, and is signed by a gateway that the key ring authorises at that position.
+ * predecessor's hash, and is signed by a gateway that the key ring authorises at that position. The quorum is the etcd
+ * cluster that orders the log.
  *
  *   watch ─▶ buffer, head ──────┐
  *   poll, every pollMs ─▶ head ─┴▶ behind? ─▶ buffer ─▶ else range read ─▶ else the other gateways' logs

@@ -1,5 +1,6 @@
 /**
- * This gateway's view of the quorum's log: its generation, head and floor, and whether a majority responds.
+ * This gateway's view of the quorum's log: its generation, head and floor, and whether a majority responds. A
+ * generation is the life of one etcd cluster, and the floor is the last event trimmed from etcd.
  *
  * Heads arrive from responses, polls and the watch, late and in any order, so only a newer revision counts. A head that
  * no honest gateway would write (deleted, moved backwards, or with a different hash at the same position) is reported

@@ -1,7 +1,7 @@
 /**
  * Orders events in a cluster with a queue in front of the quorum's head. Pending appends share one transaction, and
  * only one is in flight. They are validated and sealed against the local log, which must end at the quorum's head; the
- * transaction proves that nothing came in between.
+ * transaction proves that nothing came in between. To seal an event is to give it a position, a hash and a signature.
  *
  *   taken ─▶ local log at head? ─▶ validate, seal ─▶ transaction: head unchanged?
  *     ▲            │ no: tail                            │ yes ─▶ store locally ─▶ resolve

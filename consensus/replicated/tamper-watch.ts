@@ -1,7 +1,7 @@
 /**
  * Detects events above the floor that were altered or deleted in the quorum after this gateway stored them. etcd has no
  * append-only permission, so the gateways watch for tampering, report it and restore the events from their own verified
- * logs, which are never changed.
+ * logs, which are never changed. The quorum is etcd, and the floor is the last event trimmed from it.
  */
 import type { Position, StoredEvent } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';

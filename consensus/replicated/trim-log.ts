@@ -1,6 +1,7 @@
 /**
  * Trims the log in the quorum. Events are deleted from it, never from the gateways, once every active gateway has
  * stored them and a majority has signed a checkpoint covering them. A lock ensures that one gateway trims at a time.
+ * The quorum is etcd, and the floor is the last event trimmed from it.
  *
  * The floor is raised before anything is deleted, so a reader that misses an event sees the floor and fetches it from a
  * gateway.

@@ -1,6 +1,7 @@
 /**
  * Vault entries as stored in the quorum. Each is signed by the gateway that wrote it, so access to the quorum alone is
- * not enough to replace or erase a key on all gateways.
+ * not enough to replace or erase a key on all gateways. The vault stores wrapped keys next to the event log; unlike
+ * events, its entries can be erased.
  *
  *   vault/v/<name>    u8 1 | u32 | node | 64 signature | value
  *   vault/x/<check>   the same without a value: the entry with this checksum was erased and must not be restored

@@ -1,6 +1,7 @@
 /**
  * Keeps the local vault in sync with the vault in the quorum. It applies changes from the watch, and runs a full
- * comparison at startup, after each gap and once an hour.
+ * comparison at startup, after each gap and once an hour. The vault stores wrapped keys next to the event log; unlike
+ * events, its entries can be erased.
  *
  * A local entry is erased only if a signed erasure names it. An entry that is merely missing from the quorum is
  * restored there.

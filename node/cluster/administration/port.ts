@@ -1,6 +1,7 @@
 /**
  * Cluster administration for operators and joining gateways. It is served by the `ledger` process, the only one with
  * etcd administrator credentials on a voter. Calls reject with ClusterError, whose code is sent as the IpcError code.
+ * In field names, `engine` means etcd.
  */
 
 import type { LocalLog } from '#consensus/local-log.ts';

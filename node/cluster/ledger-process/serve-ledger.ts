@@ -1,7 +1,7 @@
 /**
  * Serves the event log and the vault to this gateway's other processes: LedgerPort over a Unix socket.
  *
- * Events are sent in chunks of PIECE_EVENTS or PIECE_BYTES, whichever is reached first.
+ * Events are sent in chunks of CHUNK_EVENTS or CHUNK_BYTES, whichever is reached first.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';

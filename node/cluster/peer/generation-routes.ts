@@ -1,7 +1,7 @@
 /**
  * `GET generation` returns this gateway's generation and whether the gateway in `?about=` was removed. It needs no
  * authentication, so that a removed gateway can learn that it must stop. `POST generation` readmits a member from an
- * older generation.
+ * older generation. A generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 
 import type { ClusterClient } from '#node/cluster/administration/client.ts';

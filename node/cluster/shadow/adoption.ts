@@ -1,7 +1,8 @@
 /**
  * Adopts copies of another gateway's messages: records them as adopted, then moves them into the local spool under the
  * same name. Everything derived from a message is named after its spool id, so it matches what the owner would have
- * produced.
+ * produced. A holder is a gateway that stores the second copy of a message accepted by another one, its owner. The
+ * epoch increases each time a spool is taken over or handed back.
  *
  * Only the gateway that has claimed the owner's spool decides (takeover.ts); other holders request a grant from it. A
  * crash midway is harmless: recorded messages are still among the copies and are moved at the next poll, and a moved

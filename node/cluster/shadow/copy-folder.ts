@@ -1,15 +1,16 @@
 /**
  * The files of one owner's copies in one epoch. Each is written in full, renamed into place, and reused once its
- * message is done. System errors are passed on unchanged.
+ * message is done. System errors are passed on unchanged. The epoch increases each time a spool is taken over or handed
+ * back.
  *
- * Creating and deleting a file costs more than writing a small message, so a discarded copy is kept for a while as a
- * spare. A spare is a draft (`<number>.tmp`), which startup removes like any other.
+ * Creating and deleting a file costs more than writing a small message, so a discarded copy is kept for a while to be
+ * recycled. It gets a temporary name (`<number>.tmp`), and startup removes all files with such names.
  *
- * A spare used to have a copy's name. If it were overwritten before the rename is durable, a power failure could
- * restore that name with another message's contents. It is therefore reused only after a sync that began after the
- * rename.
+ * A recycled file used to have a copy's name. If it were overwritten before the rename is durable, a power failure
+ * could restore that name with another message's contents. It is therefore reused only after a sync that began after
+ * the rename.
  *
- * The sealed contents of a discarded copy stay on disk until overwritten, for at most twice SPARE_TTL_MS.
+ * The sealed contents of a discarded copy stay on disk until overwritten, for at most twice RECYCLED_TTL_MS.
  */
 import { closeSync, constants, fstatSync, openSync, renameSync, rmSync, write } from 'node:fs';
 import { open, unlink } from 'node:fs/promises';
@@ -20,7 +21,7 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
-const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. SPARES_MAX of them take at most 128 MB, typically about 16 MB.
+const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB.
 const RECYCLED_FILES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
 const RECYCLED_TTL_MS = 60_000;
 const WRITE_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
@@ -37,7 +38,7 @@ interface RecycledFile {
 export class CopyFolder {
   readonly #path: string;
   #sync: Promise<FolderSync> | null = null;
-  /** Sizes of the copies that may become spares. */
+  /** Sizes of the copies that may be recycled. */
   readonly #sizes = new Map<string, number>();
   /** Oldest first. */
   #recycled: RecycledFile[] = [];
@@ -47,12 +48,12 @@ export class CopyFolder {
     RECYCLED_TTL_MS,
   ).unref();
 
-  /** The directory must exist and contain no drafts. */
+  /** The directory must exist and contain no temporary files. */
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** Writes the bytes durably to a draft and returns its path. */
+  /** Writes the bytes durably to a temporary file (a draft) and returns its path. */
   async draftOf(bytes: Buffer): Promise<string> {
     // Sealed messages come in size steps. Overwriting a file of the same size syncs only data, no metadata.
     const at = this.#recycled.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
@@ -75,7 +76,7 @@ export class CopyFolder {
     return path;
   }
 
-  /** Renames the draft to the copy's name. This is durable after the next `sync`. */
+  /** Renames the temporary file to the copy's name. This is durable after the next `sync`. */
   name(tempPath: string, id: string, sizeBytes: number): void {
     renameSync(tempPath, this.#pathOf(id));
     if (sizeBytes <= RECYCLED_BYTES_MAX) this.#sizes.set(id, sizeBytes);
@@ -131,7 +132,7 @@ export class CopyFolder {
   }
 }
 
-/** Overwrites a spare. Deletes it and returns false if it is no longer a plain file of that size, or the write was short. */
+/** Overwrites a recycled file. Deletes it and returns false if it is no longer a plain file of that size, or the write was short. */
 async function overwriteRecycled(path: string, bytes: Buffer): Promise<boolean> {
   let fd: number | null = null;
   let isWritten = false;

@@ -1,13 +1,14 @@
 /**
- * Copies a message to the disk of another gateway, its holder.
+ * Copies a message to the disk of another gateway, its holder. The epoch increases each time a spool is taken over or
+ * handed back.
  *
  * The body is requested again for each attempt. The result is the node that has stored it durably, null if none did in
  * time, or `deposed` if our spool was taken over meanwhile, in which case the holder may adopt a copy made earlier. A
  * gateway that may have the copy without having confirmed it is asked to discard it.
  *
- * Each holder gets HOLDER_MS and all together COPY_MS, both extended for large messages (timing.ts). If a copy is only
- * preferred, a holder that has been silent for COPY_MS is skipped until it responds again. The call rejects only if
- * `body` throws. `onDeposed` is called when a holder reports that the epoch is over.
+ * Each holder gets HOLDER_TIMEOUT_MS and all together COPY_TIMEOUT_MS, both extended for large messages (timing.ts). If
+ * a copy is only preferred, a holder that has been unresponsive for COPY_TIMEOUT_MS is skipped until it responds again.
+ * The call rejects only if `body` throws. `onDeposed` is called when a holder reports that the epoch is over.
  */
 import type { Readable } from 'node:stream';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';

@@ -1,10 +1,11 @@
 /**
  * Sends copies to a holder. Small copies that arrive while a request is in flight are batched into the next, because a
- * request costs both gateways more than a small message's data, and the holder syncs its directory once per batch.
+ * request costs both gateways more than a small message's data, and the holder syncs its directory once per batch. A
+ * holder is a gateway that stores the second copy of a message accepted by another one, its owner.
  *
  * Batched or not, each copy gets the response that `PUT shadow/<spoolId>` would give (shadow-protocol.ts). A copy is
- * sent immediately if no request is in flight, and otherwise waits at most GATHER_MS. A client error rejects every copy
- * in the batch.
+ * sent immediately if no request is in flight, and otherwise waits at most BATCH_DELAY_MS. A client error rejects every
+ * copy in the batch.
  */
 import type { Readable } from 'node:stream';
 import type { PeerClient, PeerResponse } from '#node/cluster/peer/link/peer-client.ts';

@@ -1,5 +1,7 @@
 /**
- * The holder's routes for requests from message owners (shadow-protocol.ts).
+ * The holder's routes for requests from message owners (shadow-protocol.ts). A holder is a gateway that stores the
+ * second copy of a message accepted by another one, its owner. The epoch increases each time a spool is taken over or
+ * handed back.
  *
  * The requester is identified by its certificate and can access only its own copies. A request under an outdated epoch
  * is rejected with 409, naming the gateway that took over.

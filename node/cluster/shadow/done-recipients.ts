@@ -21,7 +21,7 @@ const doneSchema = z.object({
 
 export interface PriorProgress {
   readonly recipients: ReadonlySet<string>;
-  /** Queue ids. */
+  /** Ids of the queue entries that have already been sent. */
   readonly left: ReadonlySet<string>;
   /** The addresses that were still pending; empty if unknown. */
   readonly waiting: readonly string[];

@@ -1,5 +1,6 @@
 /**
- * The fence file, in which `peer` publishes until when `send` may start deliveries without consulting it.
+ * The fence file, in which `peer` publishes until when `send` may start deliveries without consulting it. A closed
+ * fence keeps this gateway from delivering messages that another one may have taken over.
  *
  * Times use this machine's monotonic clock (`process.hrtime.bigint()`), which restarts at each boot. The file therefore
  * records the boot id, and a file from another boot counts as a closed fence.

@@ -1,5 +1,6 @@
 /**
- * Notifies holders of the messages that were granted to them while this gateway was offline.
+ * Notifies holders of the messages that were granted to them while this gateway was offline. A holder is a gateway that
+ * stores the second copy of a message accepted by another one, its owner.
  *
  * The claimant granted those messages and reported that here, where they were dropped. A holder may have missed the
  * grant because the response was lost or it was stalled. Its copies would then become void and the messages would be

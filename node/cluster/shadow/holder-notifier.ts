@@ -1,7 +1,8 @@
 /**
  * Sends discards and progress to the holders of copies immediately, with one request in flight per holder. Updates that
  * arrive meanwhile go in the next request. If this gateway fails, its holders are at most one round trip behind, which
- * bounds what a takeover may deliver twice.
+ * bounds what a takeover may deliver twice. A holder is a gateway that stores the second copy of a message accepted by
+ * another one, its owner. The epoch increases each time a spool is taken over or handed back.
  *
  * Failed notifications are retried for a while. After that, the comparison that runs every minute catches them
  * (reconcile.ts).

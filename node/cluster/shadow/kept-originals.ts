@@ -1,5 +1,5 @@
 /**
- * Releases the sealed originals that `protect` kept for making further copies. Their files become spool spares
+ * Releases the sealed originals that `protect` kept for making further copies. Their files are recycled
  * (node/storage/spool/spare-files.ts), as on a standalone gateway.
  *
  * If a file were overwritten before the removal of its name is durable, a power failure could restore that name with

@@ -43,6 +43,7 @@ export async function localMessages(layout: Layout): Promise<LocalMessages> {
 
 /** Messages by location: in or before the pipeline, queued, or quarantined. One can be both queued and quarantined. */
 export interface MessageLocations {
+  /** In or before the pipeline. */
   readonly line: ReadonlySet<string>;
   readonly queued: ReadonlySet<string>;
   readonly held: ReadonlySet<string>;

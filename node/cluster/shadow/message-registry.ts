@@ -1,5 +1,6 @@
 /**
- * In-memory registry of this gateway's unfinished messages, with the holder and progress of each. Pure.
+ * In-memory registry of this gateway's unfinished messages, with the holder and progress of each. A holder is a gateway
+ * that stores the second copy of a message accepted by another one, its owner. Pure.
  *
  * `protect` reports the queue entries and reports made from a message, and `send` reports what was delivered. A message
  * is done when the pipeline has decided, nothing is quarantined and all its queue entries have left. Notifications sent
@@ -30,6 +31,7 @@ export interface MessageEntry {
   readonly queued: Set<string>;
   /** The entries of `queued` that `send` added: reports and follow-ups to a delivery. */
   readonly reported: Set<string>;
+  /** The entries of `queued` that have left the queue. */
   readonly left: Set<string>;
   /** `<queueId> <address>` */
   readonly delivered: Set<string>;

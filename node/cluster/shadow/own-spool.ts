@@ -1,5 +1,6 @@
 /**
  * This gateway as the owner of its spool: its epoch, until when it may deliver, and how it returns after a takeover.
+ * The epoch increases each time a spool is taken over or handed back.
  *
  * - Copied messages may be delivered until shortly before our lease expires, or while every holder has promised not to
  *   take over. `send` is given that time (fence-file.ts) and needs a verdict after it.

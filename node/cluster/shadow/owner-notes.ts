@@ -1,5 +1,7 @@
 /**
- * A holder's notes on another gateway's messages: their progress and who adopted them.
+ * A holder's notes on another gateway's messages: their progress and who adopted them. A holder is a gateway that
+ * stores the second copy of a message accepted by another one, its owner. The epoch increases each time a spool is
+ * taken over or handed back.
  *
  * They are stored as line files in the owner's directory and are durable before any response:
  * - `progress.jsonl`, so that an adopter skips recipients who already have the message;

@@ -2,8 +2,8 @@
  * The client with which `protect` and `send` report progress to the local `peer` process and check whether a message
  * may be sent.
  *
- * Notifications are batched for GATHER_MS and sent once. Any that fail are dropped, and the comparison that runs every
- * minute catches up. On a standalone gateway, which has no `spool/shadow.json`, nothing is queued or sent.
+ * Notifications are batched for BATCH_DELAY_MS and sent once. Any that fail are dropped, and the comparison that runs
+ * every minute catches up. On a standalone gateway, which has no `spool/shadow.json`, nothing is queued or sent.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';

@@ -1,6 +1,7 @@
 /**
  * Collects promises from all holders not to take over for a while. They let a gateway keep delivering when its lease
- * was not renewed in time.
+ * was not renewed in time. A holder is a gateway that stores the second copy of a message accepted by another one, its
+ * owner.
  */
 import type { MessageRegistry } from './message-registry.ts';
 import { PROMISE_EVERY_MS, PROMISE_MS } from './timing.ts';

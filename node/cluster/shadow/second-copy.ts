@@ -1,5 +1,6 @@
 /**
- * How a cluster changes the acceptance of a message: its name, and a copy on another gateway before the 250 reply.
+ * How a cluster changes the acceptance of a message: its name, and a copy on another gateway before the 250 reply. The
+ * epoch increases each time a spool is taken over or handed back.
  *
  * On a standalone gateway this costs no more than reading the clock.
  */

@@ -1,5 +1,6 @@
 /**
- * Takes over the messages of failed gateways: claims their spool in etcd, then adopts the copies held here.
+ * Takes over the messages of failed gateways: claims their spool in etcd, then adopts the copies held here. The epoch
+ * increases each time a spool is taken over or handed back.
  *
  * A claim is a compare-and-set of the spool's epoch while the owner has no lease, and is never made while a promise to
  * the owner is in force (promises.ts). The claimant alone decides about the owner's messages until the owner returns.

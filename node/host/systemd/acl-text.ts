@@ -32,7 +32,7 @@ const contentGrants = (row: FolderRights): Grants => [
 ];
 
 function defaultAclEntries(row: FolderRights, users: Users): string[] {
-  // A file's creation mode masks this entry, so only files created with SHOWN_MODE keep it.
+  // A file's creation mode masks this entry, so only files created with WORLD_READABLE_MODE keep it.
   const other = row.shown ? 'other::r--' : 'other::---';
   return [...entriesOf(contentGrants(row), users, { isFolder: true }), other].map(
     (entry) => `default:${entry}`,

@@ -5,6 +5,7 @@
  * A row applies to its folder and everything below it, unless a deeper row overrides it. The backup user can read
  * everything that it backs up.
  */
+
 import { dirname, join } from 'node:path';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -29,7 +30,7 @@ export interface FolderRights {
   readonly pass?: readonly Principal[];
   /** May use its files but not enter it: the files move to another folder, or are sockets with a known name. */
   readonly use?: readonly Principal[];
-  /** Matches the names of world-readable files, which are created with SHOWN_MODE. */
+  /** Matches the names of world-readable files, which are created with WORLD_READABLE_MODE. */
   readonly shown?: RegExp;
   /** Excluded from backups. */
   readonly isLeftOut?: true;

@@ -7,18 +7,36 @@
  * spool id), so reprocessing a message on any gateway finds the same password.
  */
 
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { PDF_PASSWORD_EVENT, currentPassword, pdfPairDecider, pdfPairStream, type PdfPair, type PdfPairCommand, type PdfPairRefusal, type PdfPassword, type PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
-import { RETRIES_MAX, appendWithRetry, errorCode, execute, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { isGuessable } from '#node/platform/auth/guessable.ts';
-import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type KeysPort, type SecretEventRef } from '#node/pki/keys/port.ts';
-import { type LedgerPort } from '#node/storage/ledger/port.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type PasswordProblem, validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
-import { type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
+import {
+  currentPassword,
+  PDF_PASSWORD_EVENT,
+  type PdfPair,
+  type PdfPairCommand,
+  type PdfPairRefusal,
+  type PdfPassword,
+  type PdfPasswordOrigin,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
+import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
+import { isGuessable } from '#node/platform/auth/guessable.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  errorCode,
+  execute,
+  metaForStep,
+  RETRIES_MAX,
+  toNewEvent,
+} from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface PairPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -136,7 +154,9 @@ async function recordPassword(
     if (decision.kind === 'refused') return { state, refusal: decision.refusal };
     // The same request may recur after its password was voided, and then needs a new event id.
     const batchMeta = metaForStep(meta, stored.length);
-    const newEvents = decision.events.map((event, i) => toNewEvent(pdfPairDecider, stream, event, batchMeta, i));
+    const newEvents = decision.events.map((event, i) =>
+      toNewEvent(pdfPairDecider, stream, event, batchMeta, i),
+    );
     try {
       await appendWithRetry(ports.ledger, newEvents, { stream, version: stored.length });
       appended = true;

@@ -2,14 +2,29 @@
  * Opens webmail accounts and resets their passwords. `keys` generates each password and seals it for the version that its
  * event will have. A reset keeps the mailbox key, so no mail is lost. A `lock` is that key, encrypted with the password.
  */
-import { ACCOUNT_OPENED, PASSWORD_RESET, type WebmailAccount, type WebmailAccountCommand, webmailAccountDecider, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import { RETRIES_MAX, appendWithRetry, errorCode, toNewEvent, type CommandMeta, wasRecorded } from '#node/storage/ledger/execute.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type KeysPort } from '#node/pki/keys/port.ts';
-import { type LedgerPort } from '#node/storage/ledger/port.ts';
-import { type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import {
+  ACCOUNT_OPENED,
+  PASSWORD_RESET,
+  type WebmailAccount,
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  errorCode,
+  RETRIES_MAX,
+  toNewEvent,
+  wasRecorded,
+} from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface AccountPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

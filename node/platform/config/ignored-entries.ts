@@ -14,7 +14,7 @@ const DOMAIN_SYNTAX_HINT =
   'write example.org, .example.org for its subdomains, an address, or "*" for all others';
 const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
 
-/** `written` returns the file's raw value at a path. */
+/** `rawValueAt` returns the file's raw value at a path. */
 export function withoutIgnored(
   settings: Settings,
   rawValueAt: (path: Path) => unknown,

@@ -37,7 +37,7 @@ export function writeLogLine(line: string): void {
 /** Forwards a line that its own process has already written to the journal. */
 export const copyLogLine = (line: string): void => forwarder?.(line);
 
-/** Also sends every line of this process to `to`. */
+/** Also sends every line of this process to `listener`. */
 export function copyLogLines(listener: (line: string) => void): void {
   forwarder = listener;
 }

@@ -1,9 +1,9 @@
 /**
  * Decision record files. They are sealed to a key that only `web` may use, and can be read while they grow.
  *
- * Layout: magic `SGD1` | box length u16 | box | pieces. The box is the file's key, sealed to an X25519 public key
- * (sealed-box.ts). A piece is `u32 length | AES-256-GCM ciphertext | tag` of deflated lines. Its index is the nonce, so
- * pieces cannot be reordered, modified or removed from the middle. A tail truncated by a crash is ignored.
+ * Layout: magic `SGD1` | key length u16 | sealed key | blocks. The file's key is sealed to an X25519 public key
+ * (sealed-box.ts). A block is `u32 length | AES-256-GCM ciphertext | tag` of deflated lines. Its index is the nonce, so
+ * blocks cannot be reordered, modified or removed from the middle. A tail truncated by a crash is ignored.
  *
  * A file is named `<start time in ms>-<random>.sgd`. Its writer knows the key only while it is writing.
  */
@@ -85,7 +85,7 @@ function namesIn(folder: string): string[] {
   }
 }
 
-/** The lines of a file, oldest first, or none if it has been deleted. `openBox` recovers the file's key. */
+/** The lines of a file, oldest first, or none if it has been deleted. `unsealKey` recovers the file's key. */
 export async function linesOfRecords(
   path: string,
   unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
@@ -107,7 +107,7 @@ export async function linesOfRecords(
     const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
     decipher.setAuthTag(block.subarray(block.length - TAG_BYTES));
     const compressed = decipher.update(block.subarray(0, block.length - TAG_BYTES));
-    decipher.final(); // Throws if the piece was modified.
+    decipher.final(); // Throws if the block was modified.
     for (const line of inflateRawSync(compressed).toString('utf8').split('\n')) lines.push(line);
     at = end;
   }

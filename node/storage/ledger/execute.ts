@@ -1,5 +1,6 @@
 /**
- * Executes a command: read the stream, fold, decide, append with the expected version.
+ * Executes a command: read the stream, fold, decide, append with the expected version. The decider is a pure function
+ * that turns the command and the stream's state into events, or refuses.
  *
  * A refusal is returned as a value. After a version conflict the command is decided again on the new state, up to
  * RETRIES_MAX times. If the response is lost, the append is repeated with the same ids, which the log records only

@@ -1,5 +1,6 @@
 /**
- * The interface of the `ledger` process: the event log and the vault.
+ * The interface of the `ledger` process: the event log and the vault. The vault stores wrapped keys next to the event
+ * log; unlike events, its entries can be erased.
  *
  * Errors: the LogError codes of consensus/event-log.ts as IpcError codes, and `disconnected`.
  */

@@ -53,7 +53,7 @@ interface Files {
 }
 
 export function textsIn({ create, openExisting, keeps }: Files): TextStore {
-  /** Bytes before `from` are in `before`, and all others in `file`, at the same offset. */
+  /** Bytes before `snapshotEnd` are in `snapshotFile`, and all others in `file`, at the same offset. */
   let [snapshotFile, file, snapshotEnd]: [number | null, number | null, number] = [null, null, 0];
   let hash = createHash('sha256');
   let unwritten: Block[] = [];

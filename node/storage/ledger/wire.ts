@@ -26,7 +26,7 @@ export interface LedgerCalls {
 export interface LedgerStreams {
   subscribe: { from: Position } & AsRecords;
   readStream: { stream: string } & AsRecords;
-  /** Items are `LogPiece`s. */
+  /** Items are `LogChunk`s. */
   copy: null;
   'cluster.follow': null;
 }
@@ -47,7 +47,7 @@ interface AsRecords {
   readonly asRecords?: true;
 }
 
-/** An `EventPiece` as it is sent. */
+/** A `ReceivedChunk` as it is sent. */
 export interface WireChunk {
   readonly events: WireEvents;
   readonly caughtUp: boolean;

@@ -1,7 +1,7 @@
 /**
  * Sealed files: the on-disk format of messages, readable only by the process that holds the private key.
  *
- * Layout: magic `SGF1` | box length u16 | box | chunks. The box is the file key, sealed to an X25519 public key
+ * Layout: magic `SGF1` | key length u16 | sealed key | chunks. The file key is sealed to an X25519 public key
  * (sealed-box.ts). The plaintext is `u32 headerLength | header JSON | message`, split into chunks of CHUNK_BYTES. Each
  * is encrypted with AES-256-GCM and the nonce `7 zero bytes | u32 index | last flag` (the STREAM construction, which
  * detects truncation, reordering and extension). The fixed chunk size allows random access.
@@ -20,7 +20,7 @@ export const CHUNK_BYTES = 64 * 1024; // Tags add 0.03% at this size, and range 
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const SPACE = 0x20;
-/** The offset of the first chunk in a file from `Sealer`, after the magic, length and box. */
+/** The offset of the first chunk in a file from `Sealer`, after the magic, length and sealed key. */
 const PREAMBLE_BYTES = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
 /** Small files are padded to a multiple of this, so that one can overwrite another without changing its size (spare-files.ts). */
 export const FILE_STEP_BYTES = 4096;
@@ -170,10 +170,10 @@ export interface OpenedFile<H> {
   close(): void;
 }
 
-/** Opens a sealed file and reads the box at its start. */
+/** Opens a sealed file and reads the sealed key at its start. */
 function readSealedKey(path: string): { fd: number; box: Buffer } {
   const fd = openSync(path, 'r');
-  const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a box of the usual size.
+  const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a sealed key of the usual size.
   const prefixBytes = readSync(fd, prefix, 0, PREAMBLE_BYTES, 0);
   if (prefixBytes < 6 || !prefix.subarray(0, 4).equals(MAGIC)) {
     closeSync(fd);
@@ -188,7 +188,7 @@ function readSealedKey(path: string): { fd: number; box: Buffer } {
   return { fd, box: sealedKey };
 }
 
-/** Opens a file whose key `openBox` recovers from its box. The header is read and checked at once. */
+/** Opens a file whose key `unsealKey` decrypts. The header is read and checked at once. */
 export async function openSealedFile<H>(
   path: string,
   unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,

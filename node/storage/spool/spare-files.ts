@@ -1,10 +1,10 @@
 /**
- * Recycles the files of finished messages, which are kept briefly to be overwritten by new ones.
+ * Recycles the files of finished messages, which are kept briefly as spares, to be overwritten by new ones.
  *
  * Creating and deleting a file costs more than writing a small message: the file system must allocate an inode and
  * blocks, and sync both. Overwriting a spare file of the same size syncs only the data.
  *
- * The process that finishes messages keeps spares (`keepSpares`), and the one that creates messages takes them
+ * The process that finishes messages keeps spares (`fileRecycler`), and the one that creates messages takes them
  * (`SpareFiles`). A spare is claimed by renaming it, so only one taker gets it.
  *
  * Safety: a spare used to be a message in `ready`. If it were overwritten before the removal of that name is durable, a

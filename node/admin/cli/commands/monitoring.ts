@@ -1,14 +1,14 @@
 /** `sealgate status`, `alerts` and `stats`. */
 
-import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
-import { UsageError, arg, command, flag, option, reason, type Commands } from '../core/command.ts';
-import { base64File, defined, unchecked } from '../core/values.ts';
-import { fetchMasterKey, masterKeyStatus } from './master-key.ts';
-import { formatLimit } from './connection-rules.ts';
-import { formatTime, indent, printable, table } from '../core/output.ts';
-import { mutate } from '../core/handlers.ts';
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
+import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
+import { arg, type Commands, command, flag, option, reason, UsageError } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
+import { formatTime, indent, printable, table } from '../core/output.ts';
+import { base64File, defined, unchecked } from '../core/values.ts';
+import { formatLimit } from './connection-rules.ts';
+import { fetchMasterKey, masterKeyStatus } from './master-key.ts';
 
 export const commands: Commands = {
   status: command({

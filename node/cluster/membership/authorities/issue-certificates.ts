@@ -1,4 +1,7 @@
-/** Issues a member's certificates for gateway and etcd connections. The cluster's internal CAs sign them in the `keys` process. */
+/**
+ * Issues a member's certificates for gateway and etcd connections. The cluster's internal CAs sign them in the `keys`
+ * process. `series` is the version number of a CA's key.
+ */
 import { administratorOf } from '#consensus/etcd/gateway-access.ts';
 import type { NodeAuthorities, NodeAuthority } from '#domain/cluster/authority-renewal.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';

@@ -1,5 +1,6 @@
 /**
- * This gateway's etcd member: a detached process for the current generation, in `etcd/gen<g>`.
+ * This gateway's etcd member: a detached process for the current generation, in `etcd/gen<g>`. A generation is the life
+ * of one etcd cluster; recovering from a lost majority starts the next.
  *
  * It uses the certificates in `cluster/` and is adopted after a gateway restart, so a restart does not cost a vote.
  */

@@ -47,7 +47,7 @@ export interface ScratchPorts extends EtcdLocation {
   readonly uncommitted: boolean;
 }
 
-/** `engine` is the directory of a stopped member. Rejects if it cannot be copied or started, or if `use` rejects. */
+/** `memberFolder` is the directory of a stopped member. Rejects if it cannot be copied or started, or if `use` rejects. */
 export async function readScratchCopy<T>(
   ports: ScratchPorts,
   memberFolder: string,

@@ -1,6 +1,7 @@
 /**
- * Moves obsolete etcd data aside under a timestamped name. It keeps the newest directory of each of KEPT generations,
- * plus KEPT others. No serving member is ever started on them again.
+ * Archives obsolete etcd data under a timestamped name. It keeps the newest directory of each of ARCHIVES_MAX
+ * generations, plus ARCHIVES_MAX others. No serving member is ever started on them again. A generation is the life of
+ * one etcd cluster; recovering from a lost majority starts the next.
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +22,7 @@ export function archiveEtcdData(layout: Layout, generation: number): string | nu
   return archived;
 }
 
-/** The newest directory set aside for a generation, or null. */
+/** The newest archived directory of a generation, or null. */
 export function archivedEtcdFolder({ etcd }: Pick<Layout, 'etcd'>, generation: number): string | null {
   const names = existsSync(etcd) ? readdirSync(etcd) : [];
   const matching = names.filter((name) => name.startsWith(`${PREFIX}gen${generation}-`));

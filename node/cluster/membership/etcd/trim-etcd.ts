@@ -43,7 +43,7 @@ export function trimRules(
   return { ...rules, keptEvents: BigInt(keptEvents) };
 }
 
-/** `own` is the address of this voter's member. Rejects with QuorumError or EtcdRefusal if trimming is not possible now. */
+/** `ownAddress` is the address of this voter's member. Rejects with QuorumError or EtcdRefusal if trimming is not possible now. */
 export async function trimEtcd(
   ports: TrimPorts,
   administration: EtcdAdministration,

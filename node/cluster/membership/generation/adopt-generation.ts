@@ -1,6 +1,7 @@
 /**
  * Moves a gateway from an older generation to the current one. It gets new certificates and etcd addresses from a
- * gateway of that generation and sets its old etcd data aside, as well as its log if that has diverged.
+ * gateway of that generation and sets its old etcd data aside, as well as its log if that has diverged. A generation is
+ * the life of one etcd cluster; recovering from a lost majority starts the next.
  *
  * A gateway that the new generation removed is rejected, and stays unchanged until an operator joins it again.
  */

@@ -1,6 +1,7 @@
 /**
  * Starts a new generation on this gateway after the majority is permanently lost. It continues from the longest intact,
- * validly signed log of any reachable gateway, with a new etcd and new CAs for it.
+ * validly signed log of any reachable gateway, with a new etcd and new CAs for it. A generation is the life of one etcd
+ * cluster; recovering from a lost majority starts the next.
  *
  *   peers' logs ─▶ new CAs ─▶ set old etcd aside ─▶ read a copy of it ─▶ new etcd ─▶ head ─▶ cluster.json
  *

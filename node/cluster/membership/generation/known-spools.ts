@@ -1,6 +1,7 @@
 /**
  * `cluster/spools.json` records the last known owner of each spool. A new generation starts from it, so that no gateway
- * resumes a spool that another has taken over. Epochs only increase.
+ * resumes a spool that another has taken over. Epochs only increase. A generation is the life of one etcd cluster. An
+ * epoch counts the takeovers and returns of a spool.
  */
 import { join } from 'node:path';
 import { z } from 'zod';

@@ -1,7 +1,7 @@
 /**
  * Checks whether the cluster has started a newer generation, or has removed this gateway while it was offline. In
  * either case the gateway must not carry on. All members are queried before the local etcd starts, and whenever there
- * is no quorum.
+ * is no quorum. A generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 import { z } from 'zod';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -40,7 +40,7 @@ export async function newerGeneration(
   return { generation: newest, known };
 }
 
-/** Returns null if the member does not respond. `removed` refers to the gateway `about`. */
+/** Returns null if the member does not respond. `removed` refers to the gateway `askedNode`. */
 export async function queryGeneration(
   client: Pick<PeerClient, 'request'>,
   node: string,

@@ -1,6 +1,7 @@
 /**
  * Readmits a member from an older generation. The response has certificates from the new CAs, the etcd addresses, and
- * whether the member's head is part of this log.
+ * whether the member's head is part of this log. A generation is the life of one etcd cluster; recovering from a lost
+ * majority starts the next.
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';

@@ -1,6 +1,7 @@
 /**
  * Handles an operator's request for a new generation on this gateway. Software cannot tell whether an unresponsive
- * machine is off, so the operator names the dead members. A member that responds is never accepted as dead.
+ * machine is off, so the operator names the dead members. A member that responds is never accepted as dead. A
+ * generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';

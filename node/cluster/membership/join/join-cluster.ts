@@ -203,7 +203,7 @@ function wrongEtcdError(external: ExternalSettings): ClusterError {
 }
 
 /**
- * Moves the old log, keys and spool public key aside. The target is recorded first, so that a retry does not move
+ * Archives the old log, keys and spool public key. The target is recorded first, so that a retry does not move
  * anything twice.
  */
 function archiveOldData(layout: Layout, pending: PendingJoin, atMs: number): string | null {

@@ -54,7 +54,7 @@ export class ClusterKeyRotation {
     this.#ports.log.info({ replacement }, 'the cluster key was replaced');
   }
 
-  /** Loads the series of secrets that another gateway may have started after a removal, so that messages are sealed to it. */
+  /** Loads the new version of the secrets that another gateway may have created after a removal, so that messages are sealed to it. */
   async #refreshSecrets({ removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;

@@ -297,8 +297,8 @@ export class MemberCluster implements ClusterPort {
 }
 
 /**
- * Sets the twin marker when another process uses this node id, and clears it when that is gone. `found` holds the keys
- * read under `alive/` and TWIN.
+ * Sets the duplicate marker when another process uses this node id, and clears it when that is gone. `found` holds the
+ * keys read under `alive/` and DUPLICATE_NODE.
  */
 async function updateDuplicateMarker(
   quorum: KeyValueQuorum,

@@ -1,4 +1,7 @@
-/** Cluster details for operators, in addition to the cluster view: etcd members, etcd storage, warnings and long-running steps. */
+/**
+ * Cluster details for operators, in addition to the cluster view: etcd members, etcd storage, warnings and long-running
+ * steps. In field names, `engine` means etcd.
+ */
 import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { checkVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';

@@ -1,10 +1,12 @@
 /**
  * Opens a cluster member's log according to its cluster file:
  *
- *   removed ─────────────────────────────▶ frozen
- *   a new generation is requested ───────▶ frozen until it has started here
+ *   removed ─────────────────────────────▶ read-only
+ *   a new generation is requested ───────▶ read-only until it has started here
  *   peers know a newer generation ───────▶ adopt it first; if rejected: removed
  *   otherwise ───────────────────────────▶ run-member.ts
+ *
+ * A generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -95,7 +97,7 @@ function withClient(client: PeerClient, opened: OpenedLedger): OpenedLedger {
   };
 }
 
-/** Opens the ledger frozen, creates the new generation in the background, and reopens once it has started. */
+/** Opens the ledger read-only, creates the new generation in the background, and reopens once it has started. */
 async function openRecovering(
   context: ProcessContext,
   identity: LedgerIdentity,

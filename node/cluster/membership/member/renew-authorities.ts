@@ -98,7 +98,7 @@ export class AuthorityRenewalJob {
     }
   }
 
-  /** The cluster key has already been replaced, so no removed gateway can know this series of keys. */
+  /** The cluster key has already been replaced, so no removed gateway can know this version of the keys. */
   async #announce(
     { clusterId, authorities, removed, external }: FormedCluster,
     { node }: ClusterMemberState,

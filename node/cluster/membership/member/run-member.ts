@@ -311,7 +311,8 @@ async function initialiseQuorum(
  * Publishes this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
  * unchanged, because etcd's certificates and member list contain them (docs/operations/clustering.md, Move a gateway).
  *
- * `known` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's errors.
+ * `recorded` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's
+ * errors.
  */
 async function publishOwnAddress(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,

@@ -1,4 +1,7 @@
-/** Derives the current state of the members from the ledger's view, the log status and etcd. Pure. */
+/**
+ * Derives the current state of the members from the ledger's view, the log status and etcd. In field names, `engine`
+ * means etcd. Pure.
+ */
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { ClusterDetails, EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';

@@ -5,27 +5,51 @@
  * a part and skips the rule that stopped it.
  */
 
-import { AdminRefusal, type Actor, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { HELD_ACTIONS, type ActionRequest, type DomainActionRequest, type HeldAct, type HeldRow, type QueuedAction, type QueuedList, type QueuedQuery, type QueuedRow, type ReleaseOutcome } from './queue-types.ts';
-import { IpcError } from '#node/platform/ipc/client.ts';
-import { NO_QUEUE_FILTERS, pendingRecipients, queueRow, queuedList, type ListedMessage, unreadRow, withSpooled } from './queued-messages.ts';
-import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
-import { domainQueueStream, mailActsDecider, mailStream, type MailAct } from '#domain/mail/mail-acts.ts';
-import { dropHeld, requestRelease, type ReleaseRequest } from '#node/storage/spool/hold-folder.ts';
-import { explainRoute } from '#node/mail/routing/explain-route.ts';
-import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
-import { listQueue, waitUntilJournaled } from '#node/storage/queue/queue-listing.ts';
+import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { perform, throwRefusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { releaseOutcome } from './release-outcome.ts';
-import { runQueueCommand, sumOf, type CommandOutcome, type CommandResult } from '#node/storage/queue/queue-command.ts';
+import type { QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import { explainRoute } from '#node/mail/routing/explain-route.ts';
+import { IpcError } from '#node/platform/ipc/client.ts';
+import {
+  type CommandOutcome,
+  type CommandResult,
+  runQueueCommand,
+  sumOf,
+} from '#node/storage/queue/queue-command.ts';
+import { listQueue, waitUntilJournaled } from '#node/storage/queue/queue-listing.ts';
+import { dropHeld, type ReleaseRequest, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { spooledMessages, type SpooledMessage } from './spooled-messages.ts';
-import { type HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
-import { type Journal } from '#node/storage/trace/journal.ts';
-import { type LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { type MailOutline } from '#domain/mail/mail-outline.ts';
-import { type QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import type { Journal } from '#node/storage/trace/journal.ts';
+import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
+import {
+  type ActionRequest,
+  type DomainActionRequest,
+  HELD_ACTIONS,
+  type HeldAct,
+  type HeldRow,
+  type QueuedAction,
+  type QueuedList,
+  type QueuedQuery,
+  type QueuedRow,
+  type ReleaseOutcome,
+} from './queue-types.ts';
+import {
+  type ListedMessage,
+  NO_QUEUE_FILTERS,
+  pendingRecipients,
+  queuedList,
+  queueRow,
+  unreadRow,
+  withSpooled,
+} from './queued-messages.ts';
+import { releaseOutcome } from './release-outcome.ts';
+import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
+import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
 
 export const NOT_QUEUED = 'This message is not in the queue.';
 export const NOT_QUARANTINED = 'This message is not in quarantine.';

@@ -5,17 +5,24 @@
  * named in data that only `keys` can extract, so the secret gets its own subject. Each user has a separate record of
  * the key, so renewing or revoking one does not affect the others.
  */
-import { addressKey } from '#domain/formats/address/address.ts';
-import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
-import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { importSubject, keyRecordDecider, keyStream, type KeyCommand, type KeyFacts } from '#domain/pki/keys/key-record.ts';
-import { personDecider, personStream, type PersonCommand } from '#domain/users/person.ts';
+
 import { randomUUID } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import {
+  importSubject,
+  type KeyCommand,
+  type KeyFacts,
+  keyRecordDecider,
+  keyStream,
+} from '#domain/pki/keys/key-record.ts';
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type Actor } from '#node/admin/server/api/admin-request.ts';
-import { type SecretEventRef } from '#node/pki/keys/port.ts';
+import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 
 export interface SealTarget {
   readonly subject: string;

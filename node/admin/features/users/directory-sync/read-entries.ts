@@ -1,15 +1,19 @@
 /** Reads all users and groups from the first of a directory's servers that responds. */
 
-import { STATE_ATTRIBUTES } from './accounts.ts';
 import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
-import { domainDnOf } from '#node/platform/fetch/directory-base.ts';
+import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
+import {
+  type ServerRequest,
+  searchCertificates,
+  searchServer,
+} from '#node/admin/features/users/directory/read-server.ts';
 import { openPassword } from '#node/admin/server/api/server-passwords.ts';
-import { searchCertificates, searchServer, type ServerRequest } from '#node/admin/features/users/directory/read-server.ts';
-import { type DirectoryEntry, type DirectoryResult, type FetchFailure, type FetchPort } from '#node/platform/fetch/port.ts';
-import { type DirectorySettings } from '#domain/users/directories.ts';
-import { type KeysPort } from '#node/pki/keys/port.ts';
+import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { domainDnOf } from '#node/platform/fetch/directory-base.ts';
+import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
+import { STATE_ATTRIBUTES } from './accounts.ts';
 
 const keyOf = (dn: string): string => entryKey(normaliseDn(dn));
 const nameOf = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));

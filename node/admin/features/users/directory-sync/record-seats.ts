@@ -1,16 +1,16 @@
 /** Records a directory's seat changes, each in the user's stream. */
 
+import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import type { Decider, Instant } from '#domain/kernel/decider.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { personDecider, personStream, type PersonCommand } from '#domain/users/person.ts';
-import { recordInBatches, type BatchDeps } from './record-in-batches.ts';
-import { type Decider, type Instant } from '#domain/kernel/decider.ts';
-import { type NewEvent } from '#consensus/event-log.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type SeatChange } from './plan-seats.ts';
+import { type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { SeatChange } from './plan-seats.ts';
+import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 
 export const recordSeats = (
   deps: BatchDeps,

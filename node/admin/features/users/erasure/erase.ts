@@ -6,29 +6,38 @@
  * data key is deleted, so no message encounters a key that cannot be decrypted. A message in flight may still create a
  * password, hence the second check.
  */
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { ERASED_KINDS, countsOf, erasureDecider, erasureStream, type Erasable, type ErasedKind, type Remaining } from '#domain/users/erasure/erasure.ts';
-import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { deputyDecider, deputyStream } from '#domain/users/deputy.ts';
-import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
-import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
-import { findPersonalData, type FindDeps } from './find-personal-data.ts';
-import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+
+import { setTimeout as wait } from 'node:timers/promises';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Decider } from '#domain/kernel/decider.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { webmailAccountDecider, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
+import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import { deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import {
+  countsOf,
+  ERASED_KINDS,
+  type Erasable,
+  type ErasedKind,
+  erasureDecider,
+  erasureStream,
+  type Remaining,
+} from '#domain/users/erasure/erasure.ts';
+import { statementOf } from '#domain/users/erasure/statement.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import { setTimeout as wait } from 'node:timers/promises';
-import { statementOf } from '#domain/users/erasure/statement.ts';
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type Decider } from '#domain/kernel/decider.ts';
-import { webmailAccountDecider, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { type FindDeps, findPersonalData } from './find-personal-data.ts';
 
 const SETTLE_MS = 1000; // Only milliseconds pass between sealing a secret and recording it.
 const ROUNDS_MAX = 5;

@@ -1,15 +1,16 @@
 /** Finds all data about one address: what an erasure removes and what it must keep. docs/operations/erasure.md explains why. */
-import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+
 import { addressKey } from '#domain/formats/address/address.ts';
-import { entryKey } from '#domain/users/list-entry.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
+import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import { type ClusterClient } from '#node/cluster/administration/client.ts';
-import { type Erasable, type ErasedKind, type Remaining, type RemainingKind } from '#domain/users/erasure/erasure.ts';
-import { type OwnKey } from '#projections/own-keys.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 /**
  * The keys and certificates that are erased with an address, and counts of those that must stay.
