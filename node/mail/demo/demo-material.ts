@@ -1,5 +1,5 @@
 /**
- * The demo partner's addresses, and the files in the mailbox folder that hold its public keys. `first-start` imports
+ * The demo partner's addresses, and the files in the mailbox folder that hold its public keys. `bootstrap` imports
  * them into the event log.
  */
 import { join } from 'node:path';

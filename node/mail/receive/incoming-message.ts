@@ -73,7 +73,7 @@ export class IncomingMessage implements MessageSink {
     return this.#rejection !== null;
   }
 
-  /** False if another gateway may have taken over this message. Each takeover increments the epoch in new spool ids. */
+  /** False if another gateway may have taken over this message. The epoch is a counter in each spool id that a takeover increments. */
   get isCurrent(): boolean {
     const { node, epoch } = this.#context.secondCopy.idPrefix();
     return this.spoolId.startsWith(`${node}.${epoch}.`);

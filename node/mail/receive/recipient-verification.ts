@@ -14,6 +14,7 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
 
+/** `taken`: the server accepts the recipient. */
 export type VerificationResult = 'taken' | 'refused' | 'unsure';
 
 export interface RecipientVerifier {

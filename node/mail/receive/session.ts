@@ -418,7 +418,7 @@ export class ReceiveSession extends SMTPConnection {
     if (this.#context.isStopping()) this.refuseFurther();
   }
 
-  /** What the session has stated and proven. A message gets these facts as they are at its MAIL command. */
+  /** The session's attributes, including device authentication. A message gets a snapshot at its MAIL command. */
   #sessionFacts(): Facts {
     const facts = this.#connectionFacts();
     const proof = this.#proofIn(facts);

@@ -16,6 +16,7 @@ export interface RouteExplanation {
     readonly mx: string | null;
     readonly port: number;
   }[];
+  /** The hops are used round-robin. */
   readonly takeTurns: boolean;
   readonly tls: string;
   readonly user: string | null;

@@ -32,7 +32,7 @@ export interface DestinationSpec {
   readonly key: string;
   readonly target: HopTarget;
   readonly port: number;
-  /** Fallback hosts, tried in order if `way` is unreachable or defers. With `spread`, all are used round-robin. */
+  /** Fallback hosts, tried in order if `target` is unreachable or defers. With `spread`, all are used round-robin. */
   readonly others?: readonly { readonly target: HopTarget; readonly port: number }[];
   readonly spread?: boolean;
   readonly tls: TlsLevel;

@@ -1,6 +1,7 @@
 /**
  * The job that runs when a destination has a connection available: read the message, check the fence, transmit, record
  * the results.
+ * The fence stops this gateway from delivering messages that another cluster member has taken over.
  */
 
 import { Readable } from 'node:stream';
@@ -61,7 +62,7 @@ interface Progress {
 
 type JobResult = Awaited<ReturnType<Job['run']>>;
 
-/** A hosted domain that DNS has no usable server for lacks its route; bouncing would lose its users' mail. */
+/** Defers mail for a hosted domain without a usable MX. Its route is missing, and a bounce would lose its users' mail. */
 function untilRouted({ header }: Attempt, result: DeliveryResult): DeliveryResult {
   if (header.zone !== 'inside' || header.kind !== 'mail' || result.status !== '5.1.2') return result;
   return localResult('later', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);

@@ -4,6 +4,7 @@ import { domainOf } from '#node/mail/routing/mailer-table.ts';
 import { type DeferredMessage, stateOf } from './queue/state-journal.ts';
 
 export interface DomainPattern {
+  /** Whether the address is in the domain. */
   fits(address: string): boolean;
   /** Whether the message has a waiting recipient in the domain. Cheap for messages that do not. */
   isWaitedFor(mail: DeferredMessage): boolean;

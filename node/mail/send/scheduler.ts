@@ -4,6 +4,7 @@
  * A message is an `Attempt` while in progress, a journal entry while deferred, and an id in a list while it waits to be
  * opened. Its content is held in memory only within a budget. Each destination has its own jobs and connections, so a
  * slow one does not delay others.
+ * The fence holds back messages that another cluster member may have taken over.
  */
 
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';

@@ -2,6 +2,7 @@
  * Publishes the cloud mail servers in two files, rewritten on each change: one lets `receive` recognise them, the other
  * gives `send` the routes back. `receive` gets only digests of the shared secrets; the file for `send` is encrypted to
  * the queue key.
+ * In the stored formats, `words` are the shared secrets and `proofs` their digests.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -52,7 +53,7 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
 const validSecrets = (secrets: CloudTokenVersions | undefined) =>
   secrets ? [secrets.now, ...(secrets.before ? [secrets.before] : [])] : [];
 
-/** The admin API waits for `way` to change before it tests the return route. */
+/** The admin API waits for `way`, a digest of the route, to change before it tests the return route. */
 function peerOf({ name, settings, words: secrets, certificate, returns }: NamedCloudServer) {
   const { kind, domains, tenantId, addresses, host, port } = settings;
   const { ranges, unverified } = CLOUD_ADDRESSES[kind];

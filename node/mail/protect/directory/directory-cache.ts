@@ -45,6 +45,7 @@ interface DirectoryState {
   silence: { readonly untilMs: number; readonly why: string } | null;
   /** The server that responded last; it is tried first. */
   server: string | null;
+  /** Queries the directory and caches the results. */
   readonly ask: (addresses: readonly string[]) => Promise<void>;
 }
 

@@ -2,7 +2,7 @@
  * Refreshes the OpenPGP keys in use every day, whether or not mail is sent: their owners may have revoked or extended them, or
  * added a subkey. Key servers are asked by fingerprint, because they hide revoked keys from lookups by address and limit those.
  *
- * A key comes round every CYCLE_MS, and is fetched when the last answer is older than NEWS_MS (node/pki/key-search/partner-key-search.ts).
+ * Each key is checked every CYCLE_MS, and is fetched if the cached response is out of date (node/pki/key-search/partner-key-search.ts).
  */
 
 import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';

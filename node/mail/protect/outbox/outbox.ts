@@ -9,6 +9,7 @@
  *
  * `record` rejects on any error other than a refusal or an unavailable event log. Beyond FACTS_MAX it drops the fact
  * and returns `full`; external users' later messages repeat their announcements.
+ * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { z } from 'zod';

@@ -3,6 +3,8 @@
  *
  * Known pairs are served from the read models, so they work while the event log is not writable. Request ids derive
  * from the spool id, which makes reprocessing idempotent.
+ * A pair is one sender and one recipient, who share a PDF password.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import type { Language } from '#domain/kernel/language.ts';

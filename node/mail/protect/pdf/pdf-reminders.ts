@@ -2,6 +2,7 @@
  * Sends the PDF-related messages that no incoming message triggers: invitation reminders, and password notices that an
  * operator asked to resend. Each is recorded first and sent by the gateway that recorded it, so it goes out at most
  * once.
+ * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -101,7 +102,7 @@ async function remind(
   });
 }
 
-/** Goes to the pair's internal sender. The decider refuses this for a password shared by all senders. */
+/** Resends the password to the pair's internal sender. The decider refuses this for a password shared by all senders. */
 async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSystemMail): Promise<void> {
   const requested = pair.noticeAsked;
   const current = currentPassword(pair, ports.nowMs());

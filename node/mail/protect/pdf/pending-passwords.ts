@@ -4,6 +4,8 @@
  * request.
  *
  * Only the gateway that records a reminder or notice sends it, so concurrent polls produce no duplicates.
+ * A pair is one sender and one recipient, who share a PDF password.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import { existsSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Decrypts spool file keys with one call to `keys` for all messages that `receive` accepted in the same second.
  *
  * The cached secret opens only those messages, which this process handles anyway, and is erased shortly afterwards.
+ * A box is a spool file's key, encrypted to the spool's public key.
  */
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type BoxSecret, ephemeralOf, openWithSecret } from '#node/storage/spool/sealed-box.ts';

@@ -4,6 +4,7 @@
  * Every call names its session or link and is validated here, in the same way on any gateway of a cluster. Expected
  * failures are returned as values. A call that must record an event first (a sign-in, a password change) returns
  * `unavailable`, with no effect, while the event log is read-only. Replies are accepted even then.
+ * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { randomUUID } from 'node:crypto';

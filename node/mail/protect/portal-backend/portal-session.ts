@@ -1,4 +1,7 @@
-/** A portal session. The back end seals it into the browser's cookie, so that any gateway can continue it. */
+/**
+ * A portal session. The back end seals it into the browser's cookie, so that any gateway can continue it.
+ * A pair is one sender and one recipient, who share a PDF password.
+ */
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';

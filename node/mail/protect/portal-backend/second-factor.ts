@@ -3,6 +3,7 @@
  *
  * The pending state is sealed and stored in the browser, so that any gateway can continue. Each attempt counts towards
  * the account lockout. A code is single-use: any later sign-in invalidates it.
+ * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { createHash, randomInt, timingSafeEqual } from 'node:crypto';

@@ -24,7 +24,7 @@ export interface PartnerMail {
 export const partnerSpoolId = (copies: Pick<SecondCopy, 'idPrefix'>, id: string): string =>
   `${copies.idPrefix().node}.1.${id}`;
 
-/** `incoming` and `spare` must be dedicated folders. `lost` names what is no longer accepted after a sync failure. */
+/** `incoming` and `spare` (finished files, for reuse) must be dedicated folders. `lost` names what is no longer accepted after a sync failure. */
 export async function partnerSpool(
   { settings, layout, log }: ProcessContext,
   { incoming, spare, lost }: { readonly incoming: string; readonly spare: string; readonly lost: string },

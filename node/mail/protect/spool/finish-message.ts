@@ -3,6 +3,7 @@
  *
  * A single gateway discards the file. A cluster keeps the sealed original until all resulting copies have been sent, so
  * that it can be replicated again if its replica's holder is lost, and tells `peer` what to wait for.
+ * On a single gateway the file becomes a spare: it is kept for reuse by a later message.
  */
 
 import { existsSync, mkdirSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * What `web` may ask about messages that are still in the spool: their envelopes, why they wait, and an operator's commands.
+ * Serves the admin API's calls for spooled messages: their envelopes, their deferral reasons, and operator commands.
  * A command never interrupts a worker, so it takes effect completely or not at all.
  */
 import { existsSync } from 'node:fs';
@@ -26,6 +26,7 @@ export interface SpooledEnvelope {
 }
 
 export interface SpoolCalls {
+  /** The deferred messages, grouped by reason. */
   waits(): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
   /** Null for a message that cannot be opened now. */
   envelopes(request: { spoolIds: readonly string[] }): Promise<(SpooledEnvelope | null)[]>;

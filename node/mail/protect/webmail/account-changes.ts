@@ -4,6 +4,7 @@
  *
  * One gateway runs this job. A change is recorded as published after it is queued; a crash in between sends it again,
  * which is harmless.
+ * In the stored account, `untold` is the change that awaits publication and `told` the last one published.
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -53,6 +54,7 @@ export function accountChangesJob(ports: ChangePorts): Job {
   return { name: 'publish webmail account changes', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
+/** `tell`: publish a change and notify the owner. */
 type Due = 'expire' | 'tell' | 'remind';
 
 export async function publishAccountChanges(ports: ChangePorts): Promise<void> {

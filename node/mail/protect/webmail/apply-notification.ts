@@ -1,4 +1,7 @@
-/** Applies a notification from a webmail server: changes the account, or adds to the trace of the message concerned. */
+/**
+ * Applies a notification from a webmail server: changes the account, or adds to the trace of the message concerned.
+ * A notification is called a `Note` in the protocol. Its `series` is the password's version.
+ */
 
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import {

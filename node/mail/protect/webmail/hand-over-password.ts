@@ -1,4 +1,7 @@
-/** Sends a webmail account's password to the messenger, if the policy has one (docs/guides/pdfmail.md), and records that once. */
+/**
+ * Sends a webmail account's password to the messenger, if the policy has one (docs/guides/pdfmail.md), and records that once.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
+ */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';

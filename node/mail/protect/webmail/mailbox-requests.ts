@@ -1,6 +1,7 @@
 /**
  * Resolves a recipient's webmail mailbox on the main thread: the existing one, a new one, or the reason to wait.
  * Existing mailboxes are served from the read models, so they work while the event log is not writable.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';

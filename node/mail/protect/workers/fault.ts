@@ -40,6 +40,7 @@ const SELF_EXPLANATORY: ReadonlySet<string> = new Set([
   'unavailable',
 ]);
 
+/** The cause: a dependency (`elsewhere`), unknown (`doubtful`) or the message itself (`mail`). */
 export type Fault = 'elsewhere' | 'doubtful' | 'mail';
 
 export function faultOf(code: string | undefined): Fault {

@@ -45,6 +45,7 @@ export type JobResult<R> =
   | { readonly kind: 'crashed'; readonly reason: string };
 
 export interface WorkerPool<J, R> {
+  /** `together` shares a worker with other jobs; `alone` uses a dedicated one. */
   run(job: J, mode: 'together' | 'alone'): Promise<JobResult<R>>;
   /** The number of running jobs. */
   readonly busy: number;

@@ -55,6 +55,7 @@ export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
 
 interface Count {
   hour: number;
+  /** Messages in the current hour; `before` counts the previous one. */
   now: number;
   before: number;
 }

@@ -15,6 +15,7 @@ const NO_TRUST = /unknown ca|bad certificate|certificate unknown|alert certifica
 const WRITE_MS = 2000;
 const REFUSED_MAX = 50;
 
+/** `elsewhere`: the client address is not allowed. `ended`: the device has expired. `no-trust`: it rejected our certificate. */
 const why = z.enum([
   'password',
   'elsewhere',

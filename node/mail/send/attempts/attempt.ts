@@ -17,6 +17,7 @@ export interface Attempt {
   /** Including this one. Attempts at a suspended destination count too, so that the backoff grows. */
   attempts: number;
   readonly delayNotified: boolean;
+  /** The destinations that have not finished yet. */
   openJobs: number;
   /** The destination that was unreachable, and until when it is suspended. */
   unreachable: { readonly key: string; readonly untilMs: number } | null;

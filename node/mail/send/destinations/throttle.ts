@@ -23,6 +23,7 @@ export interface Throttle {
   readonly connectionsMax: number;
   /** A rate limit is in effect. */
   readonly isSlow: boolean;
+  /** Whether the rate limit allows another message now. */
   mayBegin(): boolean;
   /** Counts one message against the rate limit. */
   begins(): void;

@@ -1,4 +1,7 @@
-/** The queue key, generated at the first start. Only `send` can read the private key. */
+/**
+ * The queue key, generated at the first start. Only `send` can read the private key.
+ * A box is a queue file's key, encrypted to the queue's public key.
+ */
 
 import {
   closeSync,

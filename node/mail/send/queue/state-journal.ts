@@ -39,7 +39,7 @@ export interface DeferredMessage {
   readonly unreachable: string | null;
   /** When a delay notice or expiry is due, whether or not the destination is reachable. */
   readonly deadlineMs: number;
-  /** See `QueuedState`. */
+  /** The queue ids of related copies, whose delivery must be remembered while this message waits. */
   readonly asksFor: readonly string[];
   readonly isCancelled: boolean;
 }

@@ -29,7 +29,7 @@ import {
 const ANCHORS_MAX = 1000;
 const CHAIN_MAX = 20;
 
-/** `learned`: a CA certificate has just been learned, so connect again. */
+/** `right`: the certificate matches. `learned`: a CA certificate has just been learned, so connect again. */
 export type DaneVerdict = 'right' | 'learned' | { readonly code: string; readonly text: string };
 
 export interface DaneCheck {

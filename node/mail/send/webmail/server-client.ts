@@ -29,6 +29,7 @@ export type DialServer = (
   options: { readonly connectTimeoutMs: number; readonly avoid: readonly string[] },
 ) => Promise<{ readonly socket: Socket; readonly server: string }>;
 
+/** `kind` is `away` if the server is unreachable, and `another` if its certificate is not the pinned one. */
 export class ServerError extends Error {
   readonly kind: WebmailProblem;
   readonly status: number;

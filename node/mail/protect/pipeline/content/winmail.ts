@@ -20,6 +20,7 @@ interface Unpacked {
   readonly mail: MailContent;
   /** For the trace: what happened to each `winmail.dat`, or why it was kept. */
   readonly notes: readonly string[];
+  /** Some `winmail.dat` content could not be unpacked. */
   readonly hasUnread: boolean;
 }
 

@@ -1,6 +1,8 @@
 /**
  * The requests that a worker sends to the main thread of `protect`: facts from a single log position, and the few
  * operations that need the event log. `worker.ts` sends them and `request-handlers.ts` serves them.
+ * A pair is one sender and one recipient, who share a PDF password.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import { withAddress } from '#domain/formats/address/address.ts';
@@ -35,7 +37,7 @@ import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
-/** Whether an alert is sent, sent as the last one before a pause, or suppressed. */
+/** Whether an alert is sent (`tell`), suppressed (`silent`), or sent as the last one before a pause. */
 export type AlertQuota =
   | { readonly kind: 'tell' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
@@ -60,11 +62,13 @@ export interface SentRuleSet {
   /** The owning organisation; null for the shared rule set. A newer set with the same owner replaces it. */
   readonly owner: string | null;
   readonly position: string;
+  /** The rule set itself. */
   readonly book: RuleSet;
 }
 
 export interface RecipientKeys {
   readonly address: string;
+  /** The rule set that applies to this recipient. */
   readonly ruleBook: RuleSetRef;
   /** The language of the status and of notices. It is not known for external recipients. */
   readonly language: Language;
@@ -231,6 +235,7 @@ export interface RecallRequest {
   /** The spool id of the reply that requests the recall. */
   readonly spoolId: string;
   readonly sender: string;
+  /** `item` names the message, and `mailbox` is a prefix of the mailbox name. */
   readonly letters: readonly { readonly item: string; readonly mailbox: string }[];
 }
 
@@ -251,6 +256,7 @@ export type MailboxResponse = { readonly senderLanguage: Language } & (
       readonly servers: readonly string[];
       /** Where `keys` finds the generated password in the event log. */
       readonly stream: string;
+      /** The version of the event that holds the password. */
       readonly password: number;
       /** Created for this message, so its sender gets the password. */
       readonly isNew: boolean;
@@ -354,6 +360,7 @@ export type RequestFacts<Policy> = (
 ) => Promise<PolicyContext<Policy>>;
 
 export interface PolicySnapshot {
+  /** The compiled rule set. */
   readonly book: CompiledRuleSet;
   readonly position: string;
   /** The subject commands (written in braces), in lower case. */

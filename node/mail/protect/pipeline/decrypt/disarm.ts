@@ -3,6 +3,7 @@
  *
  * Integrity protection means authenticated encryption, or a valid signature inside the encryption. A signature around
  * it does not count, because anyone can sign a ciphertext that they have altered.
+ * To disarm is to remove whatever could load or send data, and so leak the plaintext (EFAIL).
  */
 
 import { withFiles } from '#domain/formats/mime/attach-files.ts';

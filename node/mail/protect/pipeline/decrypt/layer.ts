@@ -31,6 +31,7 @@ export interface Opened {
   readonly layers: readonly LayerReport[];
   /** The content to deliver instead of the original; null if it is unchanged. */
   readonly content: MailContent | null;
+  /** The parts that remain encrypted or unverified. */
   readonly left: readonly LeftClosed[];
 }
 

@@ -1,4 +1,7 @@
-/** Marks copies sent to a cloud mail server, so that they are recognised if it routes them back to the gateway. */
+/**
+ * Marks copies sent to a cloud mail server, so that they are recognised if it routes them back to the gateway.
+ * The loop mark is a MAC that `send` adds in a header field.
+ */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import { type CloudRouting, cloudDestinationOf } from '#domain/mail/cloud/cloud-routes.ts';

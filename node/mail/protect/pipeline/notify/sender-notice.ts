@@ -4,6 +4,7 @@
  *
  * It goes from the null sender to the internal author. Automatic messages, lists and bounces get no notice (RFC 3834
  * §2), except to convey a password, which nobody else knows.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';

@@ -1,4 +1,7 @@
-/** Which recipients of an adopted message are still to be served, and which are to be bounced on an operator's order. */
+/**
+ * Splits the remaining recipients of an adopted message into those to deliver to and those that an operator has bounced.
+ * An adopted message is one that this gateway has taken over from a failed cluster member.
+ */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
@@ -12,7 +15,7 @@ export function openRecipients(
 ): { open: SpoolHeader; bounced: SpoolHeader } {
   const all = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
   const waiting = new Set(done.waiting.map((address) => address.toLowerCase()));
-  // When a rule has redirected the message, the waiting addresses do not tell whose delivery is open.
+  // When a rule has redirected the message, the waiting addresses do not identify the pending recipients.
   const isExact = waiting.size > 0 && waiting.isSubsetOf(all);
   const left = header.envelope.recipients.filter(
     ({ address }) => !done.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
@@ -31,7 +34,7 @@ export function openRecipients(
   return { open: part(false), bounced: part(true) };
 }
 
-/** What a rule has quarantined on the previous gateway stays quarantined, whatever the rules say now. */
+/** Recipients that a rule quarantined on the previous gateway stay quarantined, regardless of the current rules. */
 export function keepQuarantined(
   plans: readonly RecipientPlan[],
   left: ReadonlySet<string>,

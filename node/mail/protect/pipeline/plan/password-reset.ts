@@ -1,5 +1,5 @@
 /**
- * Whose password a reset command in the subject replaces: that of the only address in To. Other recipients keep theirs, because a
+ * A reset command in the subject replaces the password of the only address in To. Other recipients keep theirs, because a
  * reset signs them out and locks them out until somebody tells them the new one.
  */
 
@@ -25,7 +25,7 @@ function onlyAddressee({ entity }: Addressed): string | null {
 export const isOnlyAddressee = (mail: Addressed, recipient: string): boolean =>
   onlyAddressee(mail) === addressKey(recipient);
 
-/** Commands are obeyed from inside only. */
+/** Only internal senders can give commands. */
 export const asksWebmailReset = ({ facts }: Addressed, command: string | undefined): boolean =>
   command !== undefined && facts.author !== null && wordsInBraces(facts.subject).includes(command);
 

@@ -1,6 +1,7 @@
 /**
  * Protects a message as a PDF encrypted with the pair's password. The PDF is attached to a carrier message, which is
  * signed if the rule says so.
+ * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';

@@ -14,6 +14,7 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, withContent } from '../content/content.ts';
 
 interface BodyStatus {
+  /** Where in the body the status goes. */
   readonly place: 'top' | 'bottom';
   readonly language: Language;
   /** The custom text of the recipient's mail domain, if any. */
