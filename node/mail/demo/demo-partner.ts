@@ -112,12 +112,12 @@ const spkiOf = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'sp
 
 /** Writes a file durably and atomically, with mode 0600. */
 async function writeAtomically(file: string, content: Uint8Array): Promise<void> {
-  const draft = `${file}.draft`;
-  rmSync(draft, { force: true });
-  await writeDurably(draft, (fd) => {
+  const tempPath = `${file}.draft`;
+  rmSync(tempPath, { force: true });
+  await writeDurably(tempPath, (fd) => {
     writeFileSync(fd, content);
   });
-  renameSync(draft, file);
+  renameSync(tempPath, file);
 }
 
 export type PartnerPort = Pick<

@@ -91,10 +91,10 @@ export async function readAsPartner(
     weakCiphers: [],
   });
   const verdict = verdictOf(layers, left);
-  const shown = content ?? outer;
+  const displayed = content ?? outer;
   const reading: PartnerReading = {
-    subject: decodeEncodedWords(subjectOf(shown) ?? subjectOf(outer) ?? ''),
-    text: verdict.encryption === 'not-opened' ? '' : textOf(shown),
+    subject: decodeEncodedWords(subjectOf(displayed) ?? subjectOf(outer) ?? ''),
+    text: verdict.encryption === 'not-opened' ? '' : textOf(displayed),
     technology: layers[0]?.technology ?? null,
     encryption: verdict.encryption,
     signature: verdict.signature,

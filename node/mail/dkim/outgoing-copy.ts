@@ -62,15 +62,17 @@ export async function finishCopy(
   ports: SigningPorts,
 ): Promise<QueueCopy> {
   const { header, writtenBy, checked } = copy;
-  const signs = header.zone === 'outside' && writtenBy != null && Object.keys(signing.signers).length > 0;
-  const cleans = header.zone === 'inside' && checked !== undefined && signing.checks.listeners.length > 0;
-  const hides = ports.hidesInternalHosts && header.zone === 'outside' && !header.webmail;
-  if (!signs && !cleans && !checked && !hides) return copy;
-  const pieces = hides ? withHostsHidden(copy.pieces, ports) : copy.pieces;
-  if (!signs && !cleans && !checked) return { header, pieces };
+  const shouldSign =
+    header.zone === 'outside' && writtenBy != null && Object.keys(signing.signers).length > 0;
+  const stripsForgedResults =
+    header.zone === 'inside' && checked !== undefined && signing.checks.listeners.length > 0;
+  const hidesHosts = ports.hidesInternalHosts && header.zone === 'outside' && !header.webmail;
+  if (!shouldSign && !stripsForgedResults && !checked && !hidesHosts) return copy;
+  const pieces = hidesHosts ? withHostsHidden(copy.pieces, ports) : copy.pieces;
+  if (!shouldSign && !stripsForgedResults && !checked) return { header, pieces };
   const { whole, parts } = partsOf(pieces, ports.scratch);
   if (!parts) return { header, pieces: whole.chunks() };
-  if (!signs) return sealed(copy, parts, signing, ports);
+  if (!shouldSign) return sealed(copy, parts, signing, ports);
   const domain = signerOf(copy, parts.header, signing);
   if (domain === null) return { header, pieces: whole.chunks() };
   const mail = { header, parts };
@@ -203,8 +205,10 @@ function anonymisedReceived({ value }: HeaderField, hostname: string): Buffer {
   const date = DATE.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
   // The gateway recognises its own fields by this clause, and users find a message by the id.
   const at = value.indexOf(`by ${hostname} with `);
-  const own = at === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(at));
-  return Buffer.from(`Received: ${own?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`);
+  const ownClause = at === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(at));
+  return Buffer.from(
+    `Received: ${ownClause?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`,
+  );
 }
 
 interface OutgoingMessage {

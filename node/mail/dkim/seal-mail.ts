@@ -10,7 +10,7 @@ import { type Signer, signatureOf } from './signing-key.ts';
 
 const SETS_MAX = 50; // RFC 8617 §4.2.1
 /** In sealing order (§5.1.1). */
-const SET = ['arc-authentication-results', 'arc-message-signature', 'arc-seal'] as const;
+const ARC_FIELD_NAMES = ['arc-authentication-results', 'arc-message-signature', 'arc-seal'] as const;
 
 /**
  * `results` is the value of Authentication-Results, `chain` the validation status of the existing sets. Returns null if
@@ -38,11 +38,11 @@ export async function arcFields(
   const signed = withSignature(message, await signatureOf(keys, key, text + unsignedField(message)));
   const resultsField = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
   const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
-  const own = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
+  const newSet = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
   // With a failed chain, the seal covers only its own set (§5.1.2).
   const earlier =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
-  const sealed = [...earlier, ...own, unsignedField(seal)].join('\r\n');
+  const sealed = [...earlier, ...newSet, unsignedField(seal)].join('\r\n');
   return Buffer.from(
     withSignature(seal, await signatureOf(keys, key, sealed)) + signed + resultsField,
     'latin1',
@@ -55,7 +55,7 @@ type ArcSet = readonly (HeaderField | null)[];
 function setsOf(header: Header): { sets: readonly ArcSet[]; isComplete: boolean } {
   const sets: (HeaderField | null)[][] = [];
   let isComplete = true;
-  for (const [index, key] of SET.entries()) {
+  for (const [index, key] of ARC_FIELD_NAMES.entries()) {
     for (const field of fieldsNamed(header, key)) {
       const instance = Number(/(?:^|;)\s*i\s*=\s*(\d{1,2})\s*(?:;|$)/.exec(field.value)?.[1] ?? 0);
       while (sets.length < Math.min(instance, SETS_MAX)) sets.push([null, null, null]);

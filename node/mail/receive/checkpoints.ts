@@ -102,8 +102,8 @@ export class Checkpoints {
 
   /** Evicts the oldest entries, first of this peer and then of all. */
   #evict(peer: string): void {
-    const own = [...this.#interrupted].filter(([, entry]) => entry.peer === peer);
-    for (const [key] of own.slice(0, -INTERRUPTED_PER_PEER_MAX)) this.#drop(key);
+    const ofPeer = [...this.#interrupted].filter(([, entry]) => entry.peer === peer);
+    for (const [key] of ofPeer.slice(0, -INTERRUPTED_PER_PEER_MAX)) this.#drop(key);
     let bytes = 0;
     for (const { offset } of this.#interrupted.values()) bytes += offset;
     for (const [key, { offset }] of this.#interrupted) {

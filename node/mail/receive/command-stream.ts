@@ -35,7 +35,7 @@ export class CommandStream extends SMTPStream {
   #partial: Buffer = NOTHING;
   #skipsLine = false;
   #restBytes = 0;
-  #sinceTurn = 0;
+  #commandsSinceYield = 0;
   #chunkBytes = 0;
   #endedWithBareLf = false;
 
@@ -107,9 +107,9 @@ export class CommandStream extends SMTPStream {
     const isAccepted = !this.#endedWithBareLf || this.#commands.bareLineFeed();
     if (isAccepted && !skipped)
       await this.#commands.command(this.#endedWithBareLf ? line : line.subarray(0, -1));
-    this.#sinceTurn += 1;
-    if (this.#sinceTurn >= SYNC_COMMANDS_MAX) {
-      this.#sinceTurn = 0;
+    this.#commandsSinceYield += 1;
+    if (this.#commandsSinceYield >= SYNC_COMMANDS_MAX) {
+      this.#commandsSinceYield = 0;
       await nextTurn();
     }
     return rest.subarray(lf + 1);

@@ -58,11 +58,11 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
     if (!DOMAIN.test(domain)) return REPLIES.syntax;
     if (zone !== 'inside' && (includesSubdomains || !(await isAllowed(domain, peerAddress))))
       return REPLIES.queueNotAllowed;
-    const wanted = includesSubdomains ? `.${domain}` : domain;
-    const last = replies.get(wanted);
+    const flushTarget = includesSubdomains ? `.${domain}` : domain;
+    const last = replies.get(flushTarget);
     if (last) return last;
-    const reply = flush(wanted);
-    replies.set(wanted, reply);
+    const reply = flush(flushTarget);
+    replies.set(flushTarget, reply);
     return reply;
   };
 }

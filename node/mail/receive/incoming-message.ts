@@ -52,8 +52,9 @@ export class IncomingMessage implements MessageSink {
     this.#transaction = transaction;
     const { node, epoch } = context.secondCopy.idPrefix();
     this.spoolId = newSpoolId(node, epoch, transaction.session.receivedAtMs);
-    const draft = this.#header(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
-    const headerBytes = Buffer.byteLength(JSON.stringify(draft)) + HEADER_SLACK_BYTES + this.spoolId.length;
+    const provisionalHeader = this.#header(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
+    const headerBytes =
+      Buffer.byteLength(JSON.stringify(provisionalHeader)) + HEADER_SLACK_BYTES + this.spoolId.length;
     const { hostname } = context.settings;
     const cloudBytes = transaction.cloud ? CLOUD_SLACK_BYTES : 0;
     this.#mail = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);

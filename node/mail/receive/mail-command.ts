@@ -132,9 +132,9 @@ function readParameters(text: string, known: readonly string[]): Parameters | Re
 
 /** RFC 3461 §4.1 */
 function readNotify(text: string | null): EnvelopeRecipient['notify'] | null {
-  const words = (text ?? '').toUpperCase().split(',');
-  const known = NOTIFY_VALUES.filter((word) => words.includes(word));
-  if (known.length !== words.length) return null; // Unknown, empty or repeated.
+  const keywords = (text ?? '').toUpperCase().split(',');
+  const known = NOTIFY_VALUES.filter((word) => keywords.includes(word));
+  if (known.length !== keywords.length) return null; // Unknown, empty or repeated.
   return known.includes('NEVER') && known.length > 1 ? null : known;
 }
 

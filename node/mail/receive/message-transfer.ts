@@ -66,25 +66,25 @@ class WholeLines implements MessageSink {
  * Resumes a transaction that was already accepted but whose reply the client missed. It expects no more data and
  * repeats the reply, so that the message is not delivered twice (RFC 1845 §6).
  */
-class AcceptedAgain implements MessageSink {
+class AlreadyAcceptedSink implements MessageSink {
   readonly #reply: Promise<Reply>;
-  #isLonger = false;
+  #hasExtraData = false;
 
   constructor(answer: Promise<Reply>) {
     this.#reply = answer;
   }
 
   push(piece: Uint8Array): undefined {
-    this.#isLonger ||= piece.length > 0;
+    this.#hasExtraData ||= piece.length > 0;
   }
 
   refuse(): undefined {
-    this.#isLonger = true;
+    this.#hasExtraData = true;
   }
 
   /** A different message with the same id must not be mistaken for the accepted one. */
   finish(): Promise<Reply> {
-    return this.#isLonger ? Promise.resolve(REPLIES.otherTransaction) : this.#reply;
+    return this.#hasExtraData ? Promise.resolve(REPLIES.otherTransaction) : this.#reply;
   }
 
   abort(): void {}
@@ -164,7 +164,7 @@ export class MessageTransfer {
     const { transaction, offset, rest } = interrupted;
     if (rest instanceof IncomingMessage) this.#begin(transaction, rest);
     else if (rest instanceof Promise) {
-      this.#open = { transaction, incoming: null, sink: new AcceptedAgain(rest) };
+      this.#open = { transaction, incoming: null, sink: new AlreadyAcceptedSink(rest) };
     }
     return { transaction, offset };
   }

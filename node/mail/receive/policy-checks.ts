@@ -158,9 +158,9 @@ const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] =
 
 function checkParameters({ without }: CompiledRule, text: string): Rejection | null {
   if (without.size === 0) return null;
-  const words = text.slice(text.lastIndexOf('>') + 1).split(' ');
+  const parameters = text.slice(text.lastIndexOf('>') + 1).split(' ');
   const isMissing = PARAMETERS.some(
-    ([extension, parameter]) => without.has(extension) && words.some((word) => parameter.test(word)),
+    ([extension, parameter]) => without.has(extension) && parameters.some((word) => parameter.test(word)),
   );
   return isMissing ? POLICY_REJECTIONS.parameter : null;
 }

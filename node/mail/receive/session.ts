@@ -337,8 +337,8 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #mailFrom(command: Buffer): void {
-    const proof = this.#proofIn(this.#connectionFacts());
-    const rejection = this.#checkDevice(command, proof?.device ?? null);
+    const deviceAuth = this.#authenticatedDevice(this.#connectionFacts());
+    const rejection = this.#checkDevice(command, deviceAuth?.device ?? null);
     if (rejection !== null) {
       traceRejection(this.#context, this.#sessionFacts(), rejection, command, null);
       this.#reply(rejection);
@@ -346,13 +346,13 @@ export class ReceiveSession extends SMTPConnection {
     else if (!this.#context.acceptsMail()) this.#reply(REPLIES.notAccepting);
     else {
       const requireTls = this.secure && this.#offers().includes('REQUIRETLS');
-      const begun = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
-      const resumed = begun.ok ? this.#message.resume(begun.transaction) : null;
-      if (begun.ok) this.#transaction = resumed?.transaction ?? begun.transaction;
+      const started = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
+      const resumed = started.ok ? this.#message.resume(started.transaction) : null;
+      if (started.ok) this.#transaction = resumed?.transaction ?? started.transaction;
       // RFC 1845 §5: the offset comes first, so there is no enhanced code.
       if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
-      else this.#reply(begun.reply);
-      if (proof) this.#transaction?.addHeaderCheck(this.#headerCheck(proof));
+      else this.#reply(started.reply);
+      if (deviceAuth) this.#transaction?.addHeaderCheck(this.#headerCheck(deviceAuth));
     }
   }
 
@@ -421,9 +421,9 @@ export class ReceiveSession extends SMTPConnection {
   /** The session's attributes, including device authentication. A message gets a snapshot at its MAIL command. */
   #sessionFacts(): Facts {
     const facts = this.#connectionFacts();
-    const proof = this.#proofIn(facts);
-    return proof
-      ? { ...facts, zone: 'inside', authenticatedAs: proof.device.name, provenBy: proof.by }
+    const deviceAuth = this.#authenticatedDevice(facts);
+    return deviceAuth
+      ? { ...facts, zone: 'inside', authenticatedAs: deviceAuth.device.name, provenBy: deviceAuth.by }
       : facts;
   }
 
@@ -454,7 +454,7 @@ export class ReceiveSession extends SMTPConnection {
     return this.#listener.forDevices === true;
   }
 
-  #proofIn({ zone, peerAddress, clientCertificate }: Facts): Proof | null {
+  #authenticatedDevice({ zone, peerAddress, clientCertificate }: Facts): Proof | null {
     const { devices } = this.#context.deviceAccess;
     if (this.#signedIn !== null) {
       const { name, passwords } = this.#signedIn;
@@ -625,14 +625,14 @@ export class ReceiveSession extends SMTPConnection {
    */
   #applyXclient(command: Buffer, { rule }: CompiledRule): void {
     // Not after AUTH: the authenticated identity must not carry over to another client.
-    const isLate = this.#transaction !== null || this.#signedIn !== null;
-    const named = isLate ? null : readXclient(command.toString('utf8').trimEnd());
+    const isOutOfSequence = this.#transaction !== null || this.#signedIn !== null;
+    const named = isOutOfSequence ? null : readXclient(command.toString('utf8').trimEnd());
     if (named === null) {
-      this.#reply(isLate ? REPLIES.nestedMail : REPLIES.syntax);
+      this.#reply(isOutOfSequence ? REPLIES.nestedMail : REPLIES.syntax);
       return;
     }
-    const isNext = named.address !== undefined && this.#client?.address !== undefined;
-    const client: NamedClient = isNext ? named : { ...this.#client, ...named }; // Nothing carries over from a previous client.
+    const isNewClient = named.address !== undefined && this.#client?.address !== undefined;
+    const client: NamedClient = isNewClient ? named : { ...this.#client, ...named }; // Nothing carries over from a previous client.
     this.#client = client;
     const { peer, localAddress, localPort } = this.#connection;
     this.#connection = {

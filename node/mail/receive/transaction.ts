@@ -102,8 +102,8 @@ export class Transaction {
   get checkpoint(): string | null {
     if (this.#sender.transactionId === undefined) return null;
     const { declaredBytes: _, ...sender } = this.#sender;
-    const { sessionId: _id, peerPort: _port, tls, ...proof } = this.#session;
-    return JSON.stringify({ ...proof, tls: tls !== null, ...sender });
+    const { sessionId: _id, peerPort: _port, tls, ...identity } = this.#session;
+    return JSON.stringify({ ...identity, tls: tls !== null, ...sender });
   }
 
   /** Whether a RCPT command names a recipient that was already accepted. */

@@ -85,16 +85,16 @@ export function domainOf(address: string): string {
 
 /** Compiles a row's `domain` into a matcher for an address and its normalised domain. */
 function compilePattern(pattern: string): (address: string, domain: string) => boolean {
-  const wanted = pattern.toLowerCase();
-  if (wanted === '*') return () => true;
-  if (wanted.includes('@')) {
-    const key = `${wanted.slice(0, wanted.lastIndexOf('@'))}@${domainOf(wanted)}`;
+  const lowerPattern = pattern.toLowerCase();
+  if (lowerPattern === '*') return () => true;
+  if (lowerPattern.includes('@')) {
+    const key = `${lowerPattern.slice(0, lowerPattern.lastIndexOf('@'))}@${domainOf(lowerPattern)}`;
     return (address, domain) =>
       `${address.slice(0, address.lastIndexOf('@')).toLowerCase()}@${domain}` === key;
   }
-  if (wanted.startsWith('.')) return (_address, domain) => domain.endsWith(wanted);
-  if (!wanted.includes('*')) return (_address, domain) => domain === wanted;
-  const text = textPattern(wanted);
+  if (lowerPattern.startsWith('.')) return (_address, domain) => domain.endsWith(lowerPattern);
+  if (!lowerPattern.includes('*')) return (_address, domain) => domain === lowerPattern;
+  const text = textPattern(lowerPattern);
   return (_address, domain) => text(domain);
 }
 
@@ -194,8 +194,8 @@ function targetOf(host: string, domain: string): HopTarget {
 export function textPattern(pattern: string): (text: string) => boolean {
   const [first = '', ...parts] = pattern.toLowerCase().split(/\*+/);
   const last = parts.pop();
-  return (given) => {
-    const text = given.toLowerCase();
+  return (input) => {
+    const text = input.toLowerCase();
     if (last === undefined) return text === first;
     if (!text.startsWith(first) || !text.endsWith(last)) return false;
     let at = first.length;

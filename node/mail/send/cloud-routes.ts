@@ -95,9 +95,9 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const known = contexts.get(key);
     if (known) return known;
     const ca = [...getCACertificates('default'), ...(caFile === null ? [] : [readPemFile(caFile)])];
-    const own = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
+    const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
     const result = {
-      secureContext: createSecureContext({ ...MODERN, ca, ...own }),
+      secureContext: createSecureContext({ ...MODERN, ca, ...clientCertificate }),
       rejectUnauthorized: true,
     };
     contexts.set(key, result);
@@ -136,8 +136,14 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 }
 
 /** The field by which the customer's rules, and the gateway itself, recognise a message that has already been processed. */
-function markerField({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
+function markerField(
+  { name, words: secrets }: CloudRoute,
+  direction: Direction,
+  { cloud }: QueueHeader,
+): Buffer {
   const field = direction === 'in' ? CLOUD_HEADERS.incoming : CLOUD_HEADERS.outgoing;
-  const mark = cloud?.marks[`${direction}/${name}`];
-  return Buffer.from(`${field}: ${[...words[direction], ...(mark ? [mark] : [])].join('\r\n ')}\r\n`);
+  const loopMark = cloud?.marks[`${direction}/${name}`];
+  return Buffer.from(
+    `${field}: ${[...secrets[direction], ...(loopMark ? [loopMark] : [])].join('\r\n ')}\r\n`,
+  );
 }

@@ -43,11 +43,11 @@ export interface DeliveryJobPorts {
 export interface DeliveryJobs {
   /** Whether content of this size may stay in memory while it waits. */
   mayKeep(bytes: number): boolean;
-  /** `kept` is the content, which counts against the budget from now on; if null, it is read when the job runs. */
+  /** `cachedMessage` is the content, which counts against the budget from now on; if null, it is read when the job runs. */
   jobOf(
     attempt: Attempt,
     indices: readonly number[],
-    kept: QueuedMessage | null,
+    cachedMessage: QueuedMessage | null,
     spec: Pick<DestinationSpec, 'key' | 'tenant'>,
   ): Job;
 }
@@ -63,7 +63,7 @@ interface Progress {
 type JobResult = Awaited<ReturnType<Job['run']>>;
 
 /** Defers mail for a hosted domain without a usable MX. Its route is missing, and a bounce would lose its users' mail. */
-function untilRouted({ header }: Attempt, result: DeliveryResult): DeliveryResult {
+function deferIfUnrouted({ header }: Attempt, result: DeliveryResult): DeliveryResult {
   if (header.zone !== 'inside' || header.kind !== 'mail' || result.status !== '5.1.2') return result;
   return localResult('later', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);
 }
@@ -72,10 +72,10 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   const { settlement, fence, finish, log } = ports;
   let heldBytes = 0;
 
-  const jobOf: DeliveryJobs['jobOf'] = (attempt, indices, kept, { key, tenant }) => {
-    heldBytes += kept?.heldBytes ?? 0;
+  const jobOf: DeliveryJobs['jobOf'] = (attempt, indices, cachedMessage, { key, tenant }) => {
+    heldBytes += cachedMessage?.heldBytes ?? 0;
     const release = (): void => {
-      heldBytes -= kept?.heldBytes ?? 0;
+      heldBytes -= cachedMessage?.heldBytes ?? 0;
     };
     const spoolId = spoolIdOf(attempt.queueId);
     const progress: Progress = { open: new Set(indices), deferred: new Map() };
@@ -90,7 +90,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
         if (verdict === 'drop') attempt.cancellations = [TAKEN_OVER];
         if (isCancelledOrHeld(attempt)) finish(attempt, Promise.resolve());
         else {
-          const result = await deliver(attempt, progress, kept, slot, tenant);
+          const result = await deliver(attempt, progress, cachedMessage, slot, tenant);
           if (result !== 'done') return result;
         }
         release();
@@ -100,9 +100,9 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
         release();
         finish(attempt, Promise.resolve());
       },
-      unreachable(given, untilMs) {
+      unreachable(failure, untilMs) {
         release();
-        const result = untilRouted(attempt, given);
+        const result = deferIfUnrouted(attempt, failure);
         if (result.outcome === 'later') {
           attempt.unreachable = { key, untilMs };
           ports.onUnreachable(key);
@@ -121,11 +121,11 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   async function deliver(
     attempt: Attempt,
     progress: Progress,
-    kept: QueuedMessage | null,
+    cachedMessage: QueuedMessage | null,
     slot: Slot,
     tenant: DestinationSpec['tenant'],
   ): Promise<JobResult> {
-    const mail = kept ?? (await reopen(attempt));
+    const mail = cachedMessage ?? (await reopen(attempt));
     if (mail === 'later') {
       const result = localResult('later', '4.3.0', 'queued message cannot be read at the moment');
       finishWith(attempt, progress, result);

@@ -53,9 +53,19 @@ export async function applyCommand(
   const affected = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
   const trace = (event: SendTraceRecord['event']): void => {
     const spoolId = state.spoolId || spoolIdOf(queueId);
-    const about = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
+    const messageFields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
     const recipients = event === 'removed' ? affected : waiting;
-    ports.trace({ atMs: now(), event, ...about, recipients, nextHop: '', reply: '', tls: null, by, reason });
+    ports.trace({
+      atMs: now(),
+      event,
+      ...messageFields,
+      recipients,
+      nextHop: '',
+      reply: '',
+      tls: null,
+      by,
+      reason,
+    });
   };
 
   if (act === 'retry' || act === 'release') {

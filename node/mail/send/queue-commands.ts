@@ -92,28 +92,28 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
       return [];
     }
     if ('queueId' in command) {
-      const { command: act, queueId, ...given } = command;
-      return [await applyCommand(ports, queueId, { act, ...given })];
+      const { command: act, queueId, ...args } = command;
+      return [await applyCommand(ports, queueId, { act, ...args })];
     }
-    const { command: _, ...given } = { act: 'retry' as const, ...command };
-    const domain = domainPattern(given.domain);
+    const { command: _, ...args } = { act: 'retry' as const, ...command };
+    const domain = domainPattern(args.domain);
     await scheduler.register();
     const queueIds = [...journal.waiting].flatMap(([queueId, mail]) => {
       // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
-      if (given.act !== 'delete' && mail.held && isQuarantined(stateOf(mail))) return [];
-      const isSkipped = (given.act === 'retry' && mail.held) || (given.act === 'release' && !mail.held);
+      if (args.act !== 'delete' && mail.held && isQuarantined(stateOf(mail))) return [];
+      const isSkipped = (args.act === 'retry' && mail.held) || (args.act === 'release' && !mail.held);
       return !isSkipped && domain.isWaitedFor(mail) && stateOf(mail).queuedAtMs <= queuedByMs
         ? [queueId]
         : [];
     });
-    if (given.act === 'retry') {
+    if (args.act === 'retry') {
       scheduler.tryNow((mail) => domain.isWaitedFor(mail));
       return queueIds.map(() => ({ outcome: 'done' }));
     }
     const applied: Applied[] = [];
     for (let at = 0; at < queueIds.length; at += BATCH_SIZE) {
       const batch = queueIds.slice(at, at + BATCH_SIZE);
-      applied.push(...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, given)))));
+      applied.push(...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, args)))));
     }
     return applied;
   }

@@ -75,7 +75,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   /** The value is null while the message is being opened. */
   const inFlight = new Map<string, Attempt | null>();
   /** Messages that an operator wants retried now, with the destinations already resumed for that request. */
-  const eager = new Map<string, Set<string>>();
+  const forcedRetries = new Map<string, Set<string>>();
   const idleWaiters = new Map<string, PromiseWithResolvers<void>>();
   /** Messages without a journal entry, with the tick at which they were first seen. */
   const unregistered = new Map<string, number>();
@@ -95,7 +95,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     mayCarry: () => journal.writable && !ports.isHalted(), // Nothing is sent unless its result can be journaled.
     onReachable,
   });
-  const calendar = dueMessages({ journal, destinations, longestWaitMs });
+  const retryIndex = dueMessages({ journal, destinations, longestWaitMs });
   const jobs = deliveryJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
   for (const mail of journal.waiting.values())
     if (mail.unreachable !== null) unreachable.add(mail.unreachable);
@@ -156,10 +156,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     attempt.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) finish(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
-    const kept = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
-    if (kept?.heldBytes === 0 || kept === null) mail.close();
+    const cachedMessage = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
+    if (cachedMessage?.heldBytes === 0 || cachedMessage === null) mail.close();
     for (const { spec, indices } of groups) {
-      const inMemory = kept && kept.heldBytes > 0 ? kept : null;
+      const inMemory = cachedMessage && cachedMessage.heldBytes > 0 ? cachedMessage : null;
       const [destination, job] = [destinations.at(spec), jobs.jobOf(attempt, indices, inMemory, spec)];
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);
@@ -185,7 +185,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       // An attempt that is ending writes its own entry.
       if (stopped || current === null || attempt?.openJobs === 0 || !isUnknown(queueId)) continue;
       written.push(journal.put(stateDuring(current, now())));
-      calendar.note(queueId);
+      retryIndex.note(queueId);
     }
     await Promise.all(written);
   }
@@ -230,8 +230,8 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   /** Drops the groups whose destination is full. They keep waiting on disk. */
   function withCapacity(attempt: Attempt, groups: Group[]): Group[] {
-    const dialled = eager.get(attempt.queueId);
-    eager.delete(attempt.queueId);
+    const dialled = forcedRetries.get(attempt.queueId);
+    forcedRetries.delete(attempt.queueId);
     return groups.filter(({ spec }) => {
       const destination = destinations.at(spec);
       if (dialled && !dialled.has(spec.key)) destination.tryAgain();
@@ -250,7 +250,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function makeDue(queueId: string, mail: DeferredMessage): void {
     mail.nextAtMs = now();
-    calendar.note(queueId);
+    retryIndex.note(queueId);
   }
 
   /** The connection moves on to the next message while this one is journaled. */
@@ -264,7 +264,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     if (attempt.openJobs > 0) return;
     await settlement.ended(attempt);
     markIdle(attempt.queueId);
-    calendar.note(attempt.queueId);
+    retryIndex.note(attempt.queueId);
   }
 
   function track(run: Promise<void>): void {
@@ -279,10 +279,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function takeDue(): void {
     const nowMs = now();
-    for (const [queueId, mail] of calendar.expired(nowMs))
+    for (const [queueId, mail] of retryIndex.expired(nowMs))
       if (!inFlight.has(queueId)) removeExpired(queueId, mail);
     let capacity = DUE_BATCH_SIZE - due.length;
-    for (const queueId of calendar.due(nowMs)) {
+    for (const queueId of retryIndex.due(nowMs)) {
       if (capacity <= 0) break;
       if (!inFlight.has(queueId) && tryStart(queueId, due)) capacity -= 1;
     }
@@ -311,7 +311,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
         if (!mail || mail.held || !(isOne || select(mail))) continue;
         makeDue(queueId, mail);
         if (capacity <= 0 || inFlight.has(queueId)) continue;
-        eager.set(queueId, dialled);
+        forcedRetries.set(queueId, dialled);
         if (tryStart(queueId, fresh)) capacity -= 1;
       }
     },

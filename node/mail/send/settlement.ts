@@ -121,7 +121,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     indices: readonly number[],
     results: readonly DeliveryResult[],
     serial: string,
-    ordered: { readonly bounced?: readonly string[] } = {},
+    operatorBounce: { readonly bounced?: readonly string[] } = {},
   ): Promise<boolean> {
     const recipients = indices.map((index, n) => ({
       recipient: recipientAt(attempt, index),
@@ -132,7 +132,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       const report = { kind, header: attempt.header, recipients, nowMs: now(), retryUntilMs };
       const queueId = await ports.enqueueReport(report, serial);
       if (queueId !== null)
-        progress.notify({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...ordered });
+        progress.notify({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...operatorBounce });
       return true;
     } catch (error) {
       if (!(error instanceof QueueWriteError)) throw error;
@@ -158,12 +158,14 @@ export function settlement(ports: SettlementPorts): Settlement {
   async function answered(
     attempt: Attempt,
     indices: readonly number[],
-    given: readonly DeliveryResult[],
+    rawResults: readonly DeliveryResult[],
     connection: Connection | null,
     more = false,
   ): Promise<void> {
     attempt.isTried = true;
-    const results = connection ? given.map((result) => ({ ...result, nextHop: connection.nextHop })) : given;
+    const results = connection
+      ? rawResults.map((result) => ({ ...result, nextHop: connection.nextHop }))
+      : rawResults;
     if (!(await queueFollowUps(ports, attempt, results))) {
       const deferrals = indices.map(() => FOLLOW_UP_FAILED);
       return answered(attempt, indices, deferrals, connection, more);
@@ -209,7 +211,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       return journal.put({ ...stateDuring(attempt, now()), held: true });
     const step = nextStep(attempt, waiting, now(), ports);
     const undeliverable = new Set([...attempt.kept, ...step.over]);
-    if (undeliverable.size > 0 && isReport(attempt) && suspicionOf(attempt) === null)
+    if (undeliverable.size > 0 && isReport(attempt) && backscatterRisk(attempt) === null)
       return holdReport(attempt, waiting);
     // Recipients that are only deferred are retried first.
     if (!mayBounce(attempt) && waiting.every((index) => undeliverable.has(index)))
@@ -275,7 +277,7 @@ export function settlement(ports: SettlementPorts): Settlement {
   /** A bounce would reach somebody who never sent the message (RFC 5321 §6.2). An administrator decides. */
   async function quarantine(attempt: Attempt, waiting: readonly number[]): Promise<void> {
     const { queueId, delayNotified } = attempt;
-    const why = suspicionOf(attempt);
+    const why = backscatterRisk(attempt);
     const prefix = `${QUARANTINED}, not bounced, because ${why}: `;
     const results = lastResultsOf(attempt, waiting);
     ports.log.warn({ queueId, why }, 'undeliverable message quarantined');
@@ -293,14 +295,18 @@ export function settlement(ports: SettlementPorts): Settlement {
     await leave(queueId);
   }
 
-  async function giveUp(attempt: Attempt, over: readonly number[], serial: string): Promise<boolean> {
+  async function giveUp(
+    attempt: Attempt,
+    expiredIndices: readonly number[],
+    serial: string,
+  ): Promise<boolean> {
     // X.4.7, delivery time expired (RFC 3463 §3.5).
-    const expired = over.map(
+    const expired = expiredIndices.map(
       (index): DeliveryResult => ({ ...lastResultOf(attempt, index), outcome: 'refused', status: '4.4.7' }),
     );
-    if (!(await queueReport(attempt, 'failed', over, expired, serial))) return false;
-    traceResults(attempt, 'bounced', over, expired, { prefix: 'lifetime over: ' });
-    recordResults(attempt, over, expired);
+    if (!(await queueReport(attempt, 'failed', expiredIndices, expired, serial))) return false;
+    traceResults(attempt, 'bounced', expiredIndices, expired, { prefix: 'lifetime over: ' });
+    recordResults(attempt, expiredIndices, expired);
     return true;
   }
 
@@ -336,13 +342,13 @@ function isReport({ header }: Attempt): boolean {
 const NOT_TRIED = 'not tried yet';
 
 /** Why a bounce would probably reach a bystander; null when nothing suggests it. */
-function suspicionOf({ header, isFiltered }: Attempt): string | null {
+function backscatterRisk({ header, isFiltered }: Attempt): string | null {
   if (header.kind !== 'mail') return null;
   if (header.forgedSender !== undefined) return `the sender is forged (${header.forgedSender})`;
   return isFiltered ? 'a filter rejected it and the sender may be forged' : null;
 }
 
-const mayBounce = (attempt: Attempt): boolean => !isReport(attempt) && suspicionOf(attempt) === null;
+const mayBounce = (attempt: Attempt): boolean => !isReport(attempt) && backscatterRisk(attempt) === null;
 
 function recordResults(
   attempt: Attempt,
@@ -376,6 +382,6 @@ function isFilterRejection({ remote, status, stage, text }: DeliveryResult): boo
   if (!remote) return false;
   if (FAILED_CHECK.test(status)) return true;
   if (!POLICY.test(status) && !text.startsWith('554')) return false;
-  const words = text.replace(ADDRESS_OR_HOST, ' ');
-  return VERDICT.test(words) || (stage === 'data' && CONTENT_VERDICT.test(words));
+  const replyText = text.replace(ADDRESS_OR_HOST, ' ');
+  return VERDICT.test(replyText) || (stage === 'data' && CONTENT_VERDICT.test(replyText));
 }

@@ -46,7 +46,7 @@ import { openTlsStatistics } from './tls/tls-statistics.ts';
 import { startWebmailPoller } from './webmail/poller.ts';
 import { openWebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
-const DRAFT_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
+const TEMP_FILE_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
 
 const TICK_MS = 250; // The most that a retry can be late.
 const STOP_WITHIN_MS = 10_000; // Half of the supervisor's timeout. An interrupted message is sent again after the next start.
@@ -68,7 +68,7 @@ export async function startSending(
   await syncNamesIn(layout.send); // The key must be durable before any message is sealed to it.
   for (const folder of [layout.queueCommands, layout.queueRequests])
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  removeStaleDrafts(layout.queueIncoming, now());
+  removeStaleTempFiles(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
     log.fatal({ error: error.message }, 'cannot write the queue journal; delivery stopped');
     // Crash the process. Only the state on disk is valid now, and the next start reads it.
@@ -210,11 +210,11 @@ function originalReader(pathOf: (queueId: string) => string, openBox: OpenBox, l
 }
 
 /** Removes partial files that a crash left in the queue's incoming folder. */
-function removeStaleDrafts(folder: string, nowMs: number): void {
+function removeStaleTempFiles(folder: string, nowMs: number): void {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
     const changedAtMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? nowMs;
-    if (name.endsWith('.tmp') && nowMs - changedAtMs > DRAFT_AGE_MS) rmSync(path, { force: true });
+    if (name.endsWith('.tmp') && nowMs - changedAtMs > TEMP_FILE_AGE_MS) rmSync(path, { force: true });
   }
 }

@@ -132,8 +132,8 @@ export const isUsable = (address: string, { ipVersions = 'all' }: Source): boole
 
 /** Like Postfix's smtp_bind_address; undefined lets the system choose. A loopback server expects a loopback client. */
 function bindAddressFor(address: string, source: Source): string | undefined {
-  const wanted = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
-  return wanted !== undefined && isLoopback(address) && !isLoopback(wanted) ? undefined : wanted;
+  const configured = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
+  return configured !== undefined && isLoopback(address) && !isLoopback(configured) ? undefined : configured;
 }
 
 /** The addresses at which other hosts reach this machine. */

@@ -38,7 +38,8 @@ export async function transact(
   const { socket } = session;
   /** Each recipient's own result; null while it is accepted. */
   const perRecipient: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
-  const all = (result: DeliveryResult): DeliveryResult[] => perRecipient.map((given) => given ?? result);
+  const all = (result: DeliveryResult): DeliveryResult[] =>
+    perRecipient.map((ownResult) => ownResult ?? result);
   let isDataAccepted = false;
   try {
     const rejection = await sendEnvelope(session, transmission, sizeBytes, limits, perRecipient);
@@ -85,10 +86,10 @@ async function sendEnvelope(
     if (!isPipelined) session.write([line]);
     return nextReply(session, timeoutMs);
   };
-  const toMail = await send(mail, limits.replyMs);
-  if (!toMail.startsWith('2')) {
+  const mailReply = await send(mail, limits.replyMs);
+  if (!mailReply.startsWith('2')) {
     if (isPipelined) await skipReplies(session, recipients.length, transmission.isBinary, limits);
-    return resultOfReply(toMail, false);
+    return resultOfReply(mailReply, false);
   }
   for (const [index, line] of recipients.entries()) {
     const reply = await send(line, limits.replyMs);
@@ -97,9 +98,9 @@ async function sendEnvelope(
   const isAccepted = perRecipient.includes(null);
   if (transmission.isBinary) return isAccepted ? null : (perRecipient[0] ?? null);
   if (!isAccepted && !isPipelined) return perRecipient[0] ?? null;
-  const toData = await send('DATA', limits.dataMs);
-  const isDataAccepted = /^[23]/.test(toData); // Some servers reply 250 instead of 354.
-  if (isAccepted) return isDataAccepted ? null : resultOfData(toData);
+  const dataReply = await send('DATA', limits.dataMs);
+  const isDataAccepted = /^[23]/.test(dataReply); // Some servers reply 250 instead of 354.
+  if (isAccepted) return isDataAccepted ? null : resultOfData(dataReply);
   if (isDataAccepted) {
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
     await nextReply(session, limits.endMs);
@@ -125,8 +126,8 @@ async function skipReplies(
   try {
     for (let n = 0; n < recipients; n++) await nextReply(session, limits.replyMs);
     if (isBinary) return;
-    const toData = await nextReply(session, limits.dataMs);
-    if (toData.startsWith('3')) session.socket.destroy(); // It expects the content of a message that it has rejected.
+    const dataReply = await nextReply(session, limits.dataMs);
+    if (dataReply.startsWith('3')) session.socket.destroy(); // It expects the content of a message that it has rejected.
   } catch {
     session.socket.destroy();
   }
@@ -179,20 +180,20 @@ async function sendContent(
   limits: CommandLimits,
 ): Promise<string> {
   const { socket, replies } = session;
-  let held: Buffer | null = null; // Lets a small message go out in one write with its final dot.
+  let pendingBlock: Buffer | null = null; // Lets a small message go out in one write with its final dot.
   let isLong = false;
   for await (const piece of piecesOf(content)) {
     const octets = encoder.take(piece);
     for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
-      if (held !== null) {
+      if (pendingBlock !== null) {
         isLong = true;
-        if (!(await isAccepted(session, held, limits.blockMs))) return earlyReply(session, limits);
+        if (!(await isAccepted(session, pendingBlock, limits.blockMs))) return earlyReply(session, limits);
       }
-      held = octets.subarray(at, at + BLOCK_BYTES);
+      pendingBlock = octets.subarray(at, at + BLOCK_BYTES);
     }
   }
   if (replies.isEarly) return earlyReply(session, limits);
-  socket.write(Buffer.concat([held ?? Buffer.alloc(0), encoder.end()]));
+  socket.write(Buffer.concat([pendingBlock ?? Buffer.alloc(0), encoder.end()]));
   const reply = await replies.next(limits.endMs);
   // A long message may have been rejected before its end. A second reply could follow and be mistaken for the next
   // command's.

@@ -36,12 +36,12 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     // No files are needed if no cloud mail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.receiveCloud)) return;
     if (!existsSync(layout.queuePublicKey)) return; // `send` is still generating the key.
-    const sealedTo = readFileSync(layout.queuePublicKey);
-    const state = `${version} ${sealedTo.toString('base64')}`;
+    const queuePublicKey = readFileSync(layout.queuePublicKey);
+    const state = `${version} ${queuePublicKey.toString('base64')}`;
     if (state === published) return;
     const routes = await Promise.all(servers.map((server) => routeOf(server, keys)));
     const file: CloudFile = { v: 1, servers: routes };
-    replaceFile(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
+    replaceFile(layout.queueCloud, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);
     // Written last, so that any accepted message already has a route back.
     replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(peerOf) }), 0o640);
     published = state;

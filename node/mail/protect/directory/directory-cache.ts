@@ -180,7 +180,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
           if (factsFrom(directory, lookup, address).person.unknown?.because === 'not-asked')
             people.set(settings, [...(people.get(settings) ?? []), address]);
         }
-      const queries = Promise.all([...people].map(([settings, own]) => stateOf(settings).ask(own)));
+      const queries = Promise.all([...people].map(([settings, batch]) => stateOf(settings).ask(batch)));
       await Promise.race([queries, wait(WAIT_MS, undefined, { ref: false })]);
     },
   };

@@ -74,8 +74,8 @@ export async function lookUpUsers(
     groupBase = base;
     return entriesIn(await searchBelow(base, filter, attributes));
   };
-  const wanted = new Set(addresses.map(addressKey));
-  const names = [...wanted]
+  const addressKeys = new Set(addresses.map(addressKey));
+  const names = [...addressKeys]
     .map(escapeFilterValue)
     .flatMap((address) => [
       `(mail=${address})`,
@@ -83,22 +83,23 @@ export async function lookUpUsers(
       `(userPrincipalName=${address})`,
     ]);
   const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
-  const wantedAttributes = [...ATTRIBUTES, ...server.columns];
-  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, wantedAttributes);
+  const requestedAttributes = [...ATTRIBUTES, ...server.columns];
+  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, requestedAttributes);
   const entries = await withPrimaryGroups(entriesIn(people), async (filter, attributes) => ({
     kind: 'ok',
     entries: await searchGroups(filter, attributes),
   }));
-  const found = new Map<string, PersonFacts | null>([...wanted].map((address) => [address, null]));
+  const found = new Map<string, PersonFacts | null>([...addressKeys].map((address) => [address, null]));
   for (const entry of entriesIn(entries)) {
-    const own = addressesOf(entry).filter((address) => wanted.has(address));
-    if (own.length === 0) continue;
+    const matchedAddresses = addressesOf(entry).filter((address) => addressKeys.has(address));
+    if (matchedAddresses.length === 0) continue;
     const person = {
       attributes: attributesOf(entry, server.columns),
       groups: await groupsOf(entry, searchGroups),
     };
     // Several entries may share an address.
-    for (const address of own) found.set(address, mergeFacts(found.get(address) ?? UNLISTED, person));
+    for (const address of matchedAddresses)
+      found.set(address, mergeFacts(found.get(address) ?? UNLISTED, person));
   }
   return found;
 }
@@ -143,19 +144,19 @@ async function groupsOf(
     for (const name of fresh) seen.set(entryKey(name), name);
     return fresh;
   };
-  let below = [entry.dn, ...addUnseen(textsOf(entry, 'memberOf').map(oneLine))];
+  let currentLevel = [entry.dn, ...addUnseen(textsOf(entry, 'memberOf').map(oneLine))];
   const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
-  for (let level = 0; below.length > 0; level += 1) {
+  for (let level = 0; currentLevel.length > 0; level += 1) {
     if (level === LEVELS_MAX) throw new Error(`groups are nested more than ${LEVELS_MAX} levels deep`);
-    const above: string[] = [];
-    for (let at = 0; at < below.length; at += NAMES_MAX) {
-      const members = below.slice(at, at + NAMES_MAX).map(escapeFilterValue);
+    const parentGroups: string[] = [];
+    for (let at = 0; at < currentLevel.length; at += NAMES_MAX) {
+      const members = currentLevel.slice(at, at + NAMES_MAX).map(escapeFilterValue);
       const queries = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
       const more = level === 0 && at === 0 ? accounts : [];
       const groups = await search(`(&${GROUPS}(|${[...queries, ...more].join('')}))`, ['cn']);
-      above.push(...groups.map(({ dn }) => oneLine(dn)));
+      parentGroups.push(...groups.map(({ dn }) => oneLine(dn)));
     }
-    below = addUnseen(above);
+    currentLevel = addUnseen(parentGroups);
   }
   return [...new Set([...(isGroup ? [entry.dn] : []), ...seen.values()].map(commonName))].sort();
 }

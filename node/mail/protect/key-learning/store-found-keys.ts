@@ -85,10 +85,10 @@ async function storeCertificate(
   const isVouchedFor = source.vouches && problem === 'not-trusted' && facts.addresses.length === 1;
   // While its CA cannot be reached it is kept without a path: messages wait, and each attempt validates it again.
   if (!isGood && !isVouchedFor && !isIssuerUnavailable) return;
-  const wanted = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
+  const toImport = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf is imported last, so that it never lacks its path.
-  for (const certificate of wanted.filter(isNew).reverse()) {
+  for (const certificate of toImport.filter(isNew).reverse()) {
     const ownFacts = factsOfCertificate(certificate, null);
     const command = importCommand(models, ownFacts, source.kind === 'dane' ? 'dane' : 'ldap', meta.atMs);
     const stream = certificateStream(ownFacts.sha256);

@@ -117,8 +117,8 @@ async function notifyOwners(ports: NoticePorts): Promise<void> {
   const result = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
   const recorded =
     result.kind === 'done' ? result.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
-  for (const [owner, own = []] of Object.entries(Object.groupBy(recorded, (item) => item.owner))) {
-    await sendInternalNotice(ports, mailTo(owner, own, models));
+  for (const [owner, ownerItems = []] of Object.entries(Object.groupBy(recorded, (item) => item.owner))) {
+    await sendInternalNotice(ports, mailTo(owner, ownerItems, models));
   }
 }
 

@@ -63,14 +63,14 @@ export interface Outbox {
 export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbox {
   const file = new SyncedLines(layout.spoolOutbox);
   const waiting: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
-  let adding: Promise<unknown> = Promise.resolve();
+  let writeChain: Promise<unknown> = Promise.resolve();
   onCount(waiting.length);
 
   const holds = (requestId: string): boolean => waiting.some(({ meta }) => meta.requestId === requestId);
 
   /** Serialised with `flush`, which rewrites the file. */
   function enqueue(fact: Fact): Promise<'waits' | 'full'> {
-    const added = adding.then(async () => {
+    const added = writeChain.then(async () => {
       if (holds(fact.meta.requestId)) return 'waits' as const;
       if (waiting.length >= FACTS_MAX) return 'full' as const;
       await file.append(fact);
@@ -78,7 +78,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
       onCount(waiting.length);
       return 'waits' as const;
     });
-    adding = added.catch(() => {});
+    writeChain = added.catch(() => {});
     return added;
   }
 
@@ -95,12 +95,12 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
       if (!isLogUnavailable(error)) throw error;
     }
     if (done === 0) return;
-    const rewritten = adding.then(async () => {
+    const rewritten = writeChain.then(async () => {
       waiting.splice(0, done);
       await file.rewrite(waiting);
       onCount(waiting.length);
     });
-    adding = rewritten.catch(() => {});
+    writeChain = rewritten.catch(() => {});
     await rewritten;
     log.info({ facts: done, of: before }, 'recorded changes that were buffered during the loss of quorum');
   }
@@ -121,7 +121,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     },
     async stop() {
       await flushing.stop();
-      await adding;
+      await writeChain;
       await file.close();
     },
   };

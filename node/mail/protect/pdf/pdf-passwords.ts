@@ -122,8 +122,8 @@ async function applyCommands(
   }
   if (commands.password === null || !policy.senderMayState) return null;
   const meta = metaOf(ports, 'stated by the sender', pair, spoolId);
-  const given = { password: commands.password, origin: 'stated', spoolId } as const;
-  const set = await setPassword(ports, policy, pair, given, meta);
+  const senderPassword = { password: commands.password, origin: 'stated', spoolId } as const;
+  const set = await setPassword(ports, policy, pair, senderPassword, meta);
   await catchUp(ports);
   if (set.kind === 'done') return null;
   const { refusal } = set;

@@ -119,8 +119,8 @@ function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
   return async () => {
     if (!existsSync(layout.spoolHold)) return [];
     const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
-    const present = new Set(names);
-    for (const name of known.keys()) if (!present.has(name)) known.delete(name);
+    const currentFiles = new Set(names);
+    for (const name of known.keys()) if (!currentFiles.has(name)) known.delete(name);
     const waits: WaitingMessage[] = [];
     for (const name of names.sort()) {
       const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));

@@ -2,7 +2,7 @@
  * Decrypts spool file keys with one call to `keys` for all messages that `receive` accepted in the same second.
  *
  * The cached secret opens only those messages, which this process handles anyway, and is erased shortly afterwards.
- * A box is a spool file's key, encrypted to the spool's public key.
+ * A sealed key (`box`) is a spool file's key, encrypted to the spool's public key.
  */
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type BoxSecret, ephemeralOf, openWithSecret } from '#node/storage/spool/sealed-box.ts';
@@ -12,12 +12,12 @@ const CACHE_TTL_MS = 5000; // Messages that are processed later than this reques
 export function spoolKeyCache(
   keys: Pick<KeysPort, 'sealedKeySecret'>,
   ttlMs: number = CACHE_TTL_MS,
-): (box: Uint8Array) => Promise<Uint8Array> {
+): (sealedKey: Uint8Array) => Promise<Uint8Array> {
   const secrets = new Map<string, Promise<BoxSecret>>();
 
-  function requestSecret(box: Uint8Array): Promise<BoxSecret> {
-    const name = ephemeralOf(box);
-    const pending = keys.sealedKeySecret({ box });
+  function requestSecret(sealedKey: Uint8Array): Promise<BoxSecret> {
+    const name = ephemeralOf(sealedKey);
+    const pending = keys.sealedKeySecret({ box: sealedKey });
     secrets.set(name, pending);
     const forget = (): void => void secrets.delete(name);
     pending.then(({ shared }) => {
@@ -30,11 +30,11 @@ export function spoolKeyCache(
     return pending;
   }
 
-  return async (box) => {
+  return async (sealedKey) => {
     for (;;) {
-      const known = secrets.get(ephemeralOf(box));
-      const secret = await (known ? known.catch(ignoreMalformed) : requestSecret(box));
-      if (secret) return openWithSecret(secret, box);
+      const known = secrets.get(ephemeralOf(sealedKey));
+      const secret = await (known ? known.catch(ignoreMalformed) : requestSecret(sealedKey));
+      if (secret) return openWithSecret(secret, sealedKey);
     }
   };
 }

@@ -75,8 +75,8 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
     brandingOfDomain(models, writer.slice(writer.lastIndexOf('@') + 1), language);
 
   function languageOf(link: { pairSender: string; recipient: string; writer: string }): Language {
-    const own = models.pdf.pair(link.pairSender, link.recipient).language;
-    return own ?? models.people.domainOf(link.writer)?.settings.language ?? 'en';
+    const chosenLanguage = models.pdf.pair(link.pairSender, link.recipient).language;
+    return chosenLanguage ?? models.people.domainOf(link.writer)?.settings.language ?? 'en';
   }
 
   function open(opened: OpenedLink | null, kind: 'reply' | 'invitation'): LinkState {
@@ -121,8 +121,8 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
         if (until > 0) return lockedUntil(until);
         const meta = metaOf(link.recipient, 'portal');
         const needsCode = models.pdf.policy.secondFactor === 'mail';
-        const given = { password, writtenAt: link.sentAtMs };
-        const result = await logIn({ ledger, keys }, pair, given, meta, !needsCode);
+        const credentials = { password, writtenAt: link.sentAtMs };
+        const result = await logIn({ ledger, keys }, pair, credentials, meta, !needsCode);
         if (result.kind === 'locked') return lockedUntil(result.untilMs);
         await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
@@ -187,12 +187,12 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       const found = await session(token);
       if (!found) return { kind: 'expired' };
       const pair = { sender: found.pairSender, recipient: found.recipient };
-      const given = { password, origin: 'chosen', spoolId: '' } as const;
+      const credentials = { password, origin: 'chosen', spoolId: '' } as const;
       return orUnavailable(async () => {
         const current = currentPassword(await readPair(ledger, pair), nowMs());
         if (current?.version !== found.password) return { kind: 'elsewhere' };
         const meta = metaOf(found.recipient, 'changed by the partner');
-        const set = await setPassword({ ledger, keys }, models.pdf.policy, pair, given, meta);
+        const set = await setPassword({ ledger, keys }, models.pdf.policy, pair, credentials, meta);
         return set.kind === 'refused' ? refusal(set.refusal) : { kind: 'registered' };
       });
     },

@@ -94,15 +94,16 @@ export async function checkCode(
   const stream = pdfAccessStream(session.pairSender, session.recipient);
   const before = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
   if ((before.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
-  const own = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${what}` });
+  const stepMeta = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${what}` });
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, own('attempt'));
+  const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, stepMeta('attempt'));
   if (attempted.kind === 'refused') return { kind: 'locked', untilMs: before.lockedUntil };
-  const given = digestOf(code.replace(/[\s-]/g, ''), session);
+  const submittedDigest = digestOf(code.replace(/[\s-]/g, ''), session);
   const expected = Buffer.from(pending.code, 'base64url');
-  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return { kind: 'wrong' };
+  if (submittedDigest.length !== expected.length || !timingSafeEqual(submittedDigest, expected))
+    return { kind: 'wrong' };
   const complete = { type: 'CompletePdfLogin', at: meta.atMs } as const;
-  await execute(deps.ledger, pdfAccessDecider, stream, complete, own('success'));
+  await execute(deps.ledger, pdfAccessDecider, stream, complete, stepMeta('success'));
   return { kind: 'in', session };
 }
 

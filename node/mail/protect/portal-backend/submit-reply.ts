@@ -90,12 +90,12 @@ async function spoolBoth(
     ]);
     const common = { v: 1, session: facts, messageIdMade: null } as const;
     const inside = partnerEnvelope(session.recipient, [session.writer]);
-    const own = partnerEnvelope(session.writer, [session.recipient]);
+    const copyEnvelope = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
     const replyHeader = { ...common, spoolId, envelope: inside, sizeBytes };
     const mail = { octets, messageId, from: 'portal' };
     await spoolPartnerMail(deps, { ...mail, header: replyHeader }, deps.secondCopy.whileSpooling(spoolId));
-    const copy = { ...common, spoolId: copyId, envelope: own, sizeBytes, portalCopy };
+    const copy = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };
     const whileSpooling = deps.secondCopy.whileSpooling(copyId);
     // The reply has been accepted, so a failure to replicate the copy must not fail the request.
     const ignoringErrors =

@@ -77,9 +77,9 @@ function recipientPolicyOf(models: ReadModels): RecipientPolicyFile {
     people: [...addresses].filter((address) => known.has(address.slice(address.lastIndexOf('@') + 1))).sort(),
     ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {
-      const own = policy.of(name).published;
+      const ownRuleSet = policy.of(name).published;
       const hosted = domains.filter(({ organisation }) => organisation === name).map(({ domain }) => domain);
-      return own ? [{ domains: hosted, ruled: ruleOnlyRecipients(own.book) }] : [];
+      return ownRuleSet ? [{ domains: hosted, ruled: ruleOnlyRecipients(ownRuleSet.book) }] : [];
     }),
   };
 }

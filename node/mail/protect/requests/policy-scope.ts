@@ -35,15 +35,15 @@ export interface PolicyScope {
   isOther(recipient: string): boolean;
 }
 
-const editions = new WeakMap<object, number>();
-let lastEdition = 0;
+const ownerVersions = new WeakMap<object, number>();
+let lastOwnerVersion = 0;
 
 /** A hosting provider has thousands of mail domains, so they are sent to a worker only when they change. */
 function ownersFor({ organisations, people }: ReadModels, request: FactsRequest): PolicyScope['owners'] {
   if (!organisations.areSeveral()) return { domainOwners: {} };
   const owners = people.domainOwners();
-  const ownersEdition = editions.get(owners) ?? ++lastEdition;
-  editions.set(owners, ownersEdition);
+  const ownersEdition = ownerVersions.get(owners) ?? ++lastOwnerVersion;
+  ownerVersions.set(owners, ownersEdition);
   return { domainOwners: ownersEdition === request.ownersEdition ? {} : owners, ownersEdition };
 }
 

@@ -200,9 +200,9 @@ function addressesOfOwner(
   address: string,
 ): string[] {
   const listed = directory.addressesOf(address);
-  const { present, former } = directory.addressesOfAccount(address);
+  const { present: currentAddresses, former } = directory.addressesOfAccount(address);
   // An operator may have reassigned it to someone who is in no list.
   const isReassigned = (item: string): boolean => people.person(item)?.byOperator === true;
   if (former.includes(entryKey(address)) && isReassigned(address)) return listed;
-  return [...new Set([...listed, ...present, ...former.filter((item) => !isReassigned(item))])];
+  return [...new Set([...listed, ...currentAddresses, ...former.filter((item) => !isReassigned(item))])];
 }

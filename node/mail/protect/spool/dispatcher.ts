@@ -57,10 +57,10 @@ export interface Dispatcher {
   readonly inProgress: number;
 }
 
-/** `marks` is the folder for attempt counters. `suspects` were in progress at the last unclean exit. */
+/** `counterFolder` holds the attempt counters. `suspects` were in progress at the last unclean exit. */
 export function dispatcher<R>(
   ports: DispatchPorts<R>,
-  marks: string,
+  counterFolder: string,
   suspects: ReadonlySet<string>,
 ): Dispatcher {
   const inFlight = new Map<string, Promise<void>>();
@@ -68,11 +68,11 @@ export function dispatcher<R>(
   let stopped = false;
   const waits = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
-  const markOf = (job: SpooledJob): string => `${marks}/${job.spoolId}.attempt`;
+  const counterFileOf = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
 
   async function runToCompletion(job: SpooledJob): Promise<void> {
-    let crashes = attemptsOf(markOf(job));
-    let marked = crashes > 0;
+    let crashes = attemptsOf(counterFileOf(job));
+    let hasCounterFile = crashes > 0;
     let waitMs = RETRY_MIN_MS;
     let uncertainRetries = 0;
     let blockedMs = 0;
@@ -82,11 +82,11 @@ export function dispatcher<R>(
       const withdrawal = withdrawals.get(job.spoolId);
       if (withdrawal) {
         await withdrawal();
-        rmSync(markOf(job), { force: true });
+        rmSync(counterFileOf(job), { force: true });
         return;
       }
       const together = crashes === 0 && !suspects.has(job.spoolId);
-      marked ||= !together;
+      hasCounterFile ||= !together;
       const attemptJob = again ? { ...job, again } : job;
       const result = await (together
         ? ports.pool.run(attemptJob, 'together')
@@ -95,14 +95,14 @@ export function dispatcher<R>(
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
       if (result.kind === 'done') {
         await ports.settle(job, result.report);
-        if (marked) rmSync(markOf(job), { force: true });
+        if (hasCounterFile) rmSync(counterFileOf(job), { force: true });
         return;
       }
       if (result.kind === 'later') uncountAttempt(job, crashes);
       if (stopped) return;
       if (result.kind === 'later' && !ports.isHere(job)) {
         ports.log.info({ spoolId: job.spoolId }, 'message is no longer in the spool');
-        rmSync(markOf(job), { force: true });
+        rmSync(counterFileOf(job), { force: true });
         return;
       }
       if (result.kind === 'later' && withdrawals.has(job.spoolId)) continue;
@@ -129,20 +129,20 @@ export function dispatcher<R>(
       }
     }
     await ports.hold(job, reason);
-    rmSync(markOf(job), { force: true });
+    rmSync(counterFileOf(job), { force: true });
   }
 
   /** Restores the counter, because this attempt does not count. */
   function uncountAttempt(job: SpooledJob, crashes: number): void {
-    if (crashes === 0) rmSync(markOf(job), { force: true });
-    else writeFileSync(markOf(job), String(crashes));
+    if (crashes === 0) rmSync(counterFileOf(job), { force: true });
+    else writeFileSync(counterFileOf(job), String(crashes));
   }
 
   /** Runs one message at a time in its own worker, so that a crash identifies the culprit. */
   function runAlone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
     const next = aloneChain.then(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
-      writeFileSync(markOf(job), String(attempt));
+      writeFileSync(counterFileOf(job), String(attempt));
       return ports.pool.run(job, 'alone');
     });
     aloneChain = next.catch(() => {});
@@ -211,6 +211,6 @@ export function dispatcher<R>(
   };
 }
 
-function attemptsOf(mark: string): number {
-  return existsSync(mark) ? Number(readFileSync(mark, 'utf8')) || ATTEMPTS_MAX : 0;
+function attemptsOf(counterFile: string): number {
+  return existsSync(counterFile) ? Number(readFileSync(counterFile, 'utf8')) || ATTEMPTS_MAX : 0;
 }

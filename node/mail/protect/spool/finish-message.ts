@@ -34,11 +34,11 @@ export function messageFinisher(layout: Layout, spares: FileRecycler, log: Log):
   const progress = progressClient(layout, isReplicated);
 
   async function keep({ spoolId, path }: SpooledJob): Promise<void> {
-    const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
+    const retainedPath = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
     // It exists if a held part was released. That file has all recipients, whereas this one has only some.
-    if (existsSync(kept)) return spares.end(path);
+    if (existsSync(retainedPath)) return spares.end(path);
     mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
-    await rename(path, kept).catch((error: NodeJS.ErrnoException) => {
+    await rename(path, retainedPath).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
   }
@@ -52,9 +52,9 @@ export function messageFinisher(layout: Layout, spares: FileRecycler, log: Log):
       progress.notify({
         type: 'decided',
         spoolId: job.spoolId,
-        recipients: recipients.map(({ recipient, end, copies: own }) => ({
+        recipients: recipients.map(({ recipient, end, copies: recipientCopies }) => ({
           recipient,
-          copies: own.map(({ queueId, deliverTo }) => ({ queueId, deliverTo })),
+          copies: recipientCopies.map(({ queueId, deliverTo }) => ({ queueId, deliverTo })),
           // A bounced recipient stays open until the report, a separate queued copy, is sent.
           open: end === 'hold' || end === 'back-to-sender',
         })),

@@ -58,8 +58,8 @@ export function pipelineStateWriter({
       facts = count;
       write();
     },
-    mail(spoolId, given) {
-      const [before, reason] = [reasons.get(spoolId), given?.slice(0, REASON_CHARS_MAX)];
+    mail(spoolId, fullReason) {
+      const [before, reason] = [reasons.get(spoolId), fullReason?.slice(0, REASON_CHARS_MAX)];
       if (reason === before) return;
       if (before !== undefined) count(before, -1);
       if (reason === undefined) reasons.delete(spoolId);

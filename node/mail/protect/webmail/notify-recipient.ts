@@ -20,7 +20,7 @@ import type { SenderPorts } from './notify-sender.ts';
 
 type Reminder = Extract<Note, { note: 'waiting' | 'ending' }>;
 
-const ENDING_EVERY_MS = 86_400_000; // Two servers may each report different messages.
+const EXPIRY_NOTICE_INTERVAL_MS = 86_400_000; // Two servers may each report different messages.
 
 /**
  * When to announce a message that arrives now; null for immediately. At that time, the webmail server reports whether
@@ -92,7 +92,9 @@ async function claimNotification(
   const at = nowMs();
   const isEnding = note.note === 'ending';
   const what = isEnding ? 'ending' : 'letters';
-  const everyMs = isEnding ? ENDING_EVERY_MS : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
+  const everyMs = isEnding
+    ? EXPIRY_NOTICE_INTERVAL_MS
+    : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
   const meta = nodeMeta(node, `webmail ${what}|${note.item}|${node}|${at}`, 'new webmail messages', at);
   const stream = mailboxNotificationsStream(address);
   const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;

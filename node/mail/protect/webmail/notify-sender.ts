@@ -43,8 +43,8 @@ export interface WebmailMessage {
 }
 
 /** Whether the sender gets a read receipt. */
-export const wantsReceipt = (about: MessageMetadata, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
-  about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
+export const wantsReceipt = (metadata: MessageMetadata, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
+  metadata.receipt === 'asked' || (metadata.receipt === 'by-policy' && webmail.policy.readReceipts);
 
 export async function notifySender(
   ports: SenderPorts,
@@ -83,7 +83,7 @@ async function change(
 
 async function notify(
   { models, write, hostname, node, nowMs }: SenderPorts,
-  { item, recipient, atMs, about }: WebmailMessage,
+  { item, recipient, atMs, about: metadata }: WebmailMessage,
   to: string,
   kind: ReceiptKind,
 ): Promise<void> {
@@ -94,8 +94,8 @@ async function notify(
     news: kind,
     recipient,
     atMs,
-    subject: about?.subject ?? '',
-    writtenAtMs: about?.atMs ?? atMs,
+    subject: metadata?.subject ?? '',
+    writtenAtMs: metadata?.atMs ?? atMs,
   };
   await write({
     id: `webmail ${item} ${kind}`,
@@ -108,8 +108,8 @@ async function notify(
       from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
       ...receiptNotice(language, notice),
       to,
-      ...(about?.messageId && {
-        original: parseHeader(Buffer.from(`Message-ID: ${about.messageId}\r\n\r\n`), 0),
+      ...(metadata?.messageId && {
+        original: parseHeader(Buffer.from(`Message-ID: ${metadata.messageId}\r\n\r\n`), 0),
       }),
     }),
   });

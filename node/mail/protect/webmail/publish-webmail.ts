@@ -39,9 +39,9 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     // No file is needed if no webmail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
     const spoolKey = readIfExists(layout.spoolPublicKey);
-    const sealedTo = readIfExists(layout.queuePublicKey);
-    if (!spoolKey || !sealedTo) return; // The keys are still being generated.
-    const keysNow = Buffer.concat([spoolKey, sealedTo]).toString('base64');
+    const queuePublicKey = readIfExists(layout.queuePublicKey);
+    if (!spoolKey || !queuePublicKey) return; // The keys are still being generated.
+    const keysNow = Buffer.concat([spoolKey, queuePublicKey]).toString('base64');
     if (position === models.position && published?.startsWith(keysNow)) return;
     const { position: seen } = models;
     const settings = sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey);
@@ -52,7 +52,7 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     };
     const state = `${keysNow}${JSON.stringify(file)}`;
     if (state !== published)
-      replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
+      replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);
     published = state;
     position = seen;
   }

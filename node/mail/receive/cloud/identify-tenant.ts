@@ -97,19 +97,19 @@ function byGoogle(header: Header, { proofs }: CloudPeer): CloudOrigin['by'] | nu
 
 /** Extracts the MAC that follows the shared secrets. `protect` verifies it. */
 function loopMarkOf(header: Header, name: string): string | null {
-  const mark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(onlyValue(header, name) ?? '')?.[1];
-  return mark !== undefined && mark.length <= LOOP_MARK_CHARS_MAX ? mark : null;
+  const loopMark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(onlyValue(header, name) ?? '')?.[1];
+  return loopMark !== undefined && loopMark.length <= LOOP_MARK_CHARS_MAX ? loopMark : null;
 }
 
 function withoutSecrets(header: Buffer, { fields }: Header): Buffer {
-  const kept: Buffer[] = [];
+  const segments: Buffer[] = [];
   let from = 0;
   for (const { key, start, end } of fields) {
     if (!SECRET.has(key)) continue;
-    kept.push(header.subarray(from, start));
+    segments.push(header.subarray(from, start));
     from = end;
   }
-  return from === 0 ? header : Buffer.concat([...kept, header.subarray(from)]);
+  return from === 0 ? header : Buffer.concat([...segments, header.subarray(from)]);
 }
 
 export interface CloudConnection {

@@ -5,7 +5,7 @@
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const SHOWN =
+const LOGGABLE_COMMAND =
   /^(?:HELO|EHLO|MAIL|RCPT|DATA|BDAT|RSET|NOOP|QUIT|VRFY|ETRN|STARTTLS|XCLIENT)(?: |$)|^AUTH [\w-]+(?= |$)/i;
 const CHARS_MAX = 500;
 
@@ -26,8 +26,8 @@ export class SessionLog {
   command(line: Buffer): void {
     if (!this.#hasCommands) return;
     const text = line.toString('utf8').slice(0, CHARS_MAX);
-    const shown = SHOWN.exec(text)?.[0] ?? '';
-    const command = shown === '' ? '(not shown)' : /^AUTH/i.test(shown) ? shown : text;
+    const loggable = LOGGABLE_COMMAND.exec(text)?.[0] ?? '';
+    const command = loggable === '' ? '(not shown)' : /^AUTH/i.test(loggable) ? loggable : text;
     this.#log.info({ session: this.#session, command }, 'smtp');
   }
 

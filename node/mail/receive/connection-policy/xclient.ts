@@ -23,10 +23,10 @@ const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 
 /** `line` is the whole command. Returns null if any part is invalid, so that it is never applied partially. */
 export function readXclient(line: string): NamedClient | null {
-  const words = line.split(' ').filter((word) => word !== '');
-  const client: Draft = {};
+  const tokens = line.split(' ').filter((word) => word !== '');
+  const client: MutableClient = {};
   const seen = new Set<string>();
-  for (const word of words.slice(1)) {
+  for (const word of tokens.slice(1)) {
     const at = word.indexOf('=');
     const name = word.slice(0, at).toUpperCase();
     const value = at === -1 ? undefined : xtextIn(word.slice(at + 1));
@@ -36,9 +36,9 @@ export function readXclient(line: string): NamedClient | null {
   return seen.size === 0 ? null : client;
 }
 
-type Draft = { -readonly [K in keyof NamedClient]: NamedClient[K] };
+type MutableClient = { -readonly [K in keyof NamedClient]: NamedClient[K] };
 
-function setAttribute(client: Draft, name: string, value: string | null): boolean {
+function setAttribute(client: MutableClient, name: string, value: string | null): boolean {
   switch (name) {
     case 'NAME':
       client.name = value !== null && isHostName(value) ? value : null;

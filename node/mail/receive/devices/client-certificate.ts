@@ -33,11 +33,11 @@ let customCas: readonly string[] = [];
  * They are added to Node's defaults. A context with its own list would advertise it to every client, and mail servers
  * whose CA is not listed would then send no certificate.
  */
-export function trustAuthorities(own: readonly string[]): void {
-  if (own.join() === customCas.join()) return;
+export function trustAuthorities(additionalCas: readonly string[]): void {
+  if (additionalCas.join() === customCas.join()) return;
   publicCas ??= getCACertificates('default');
-  setDefaultCACertificates([...publicCas, ...own]);
-  customCas = own;
+  setDefaultCACertificates([...publicCas, ...additionalCas]);
+  customCas = additionalCas;
   authorities = null;
 }
 
@@ -51,7 +51,7 @@ export function clientCertificateOf(socket: unknown): ClientCertificate | null {
   if (!presented) return null;
   // Set by smtp-server from OpenSSL's result. It is a string, despite the types.
   const problem = socket.authorized ? '' : String(socket.authorizationError ?? 'not verified');
-  const isProven = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(presented);
+  const isVerified = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(presented);
   const nowMs = Date.now();
   return {
     sha256: plainHex(presented),
@@ -59,7 +59,7 @@ export function clientCertificateOf(socket: unknown): ClientCertificate | null {
     isInTime: presented.validFromDate.getTime() <= nowMs && nowMs <= presented.validToDate.getTime(),
     names: namesOf(presented),
     issuer: presented.issuer.replaceAll('\n', ', '),
-    authority: isProven ? rootCaOf(presented) : null,
+    authority: isVerified ? rootCaOf(presented) : null,
   };
 }
 

@@ -54,13 +54,13 @@ const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+
 const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([A-Za-z0-9+/]{43}=)$/;
 
 function scram(check: PasswordCheck, peer: string): Exchange {
-  let begun: { header: string; first: string; name: string; nonce: string } | null = null;
+  let firstRound: { header: string; first: string; name: string; nonce: string } | null = null;
   let done: SaslStep | null = null;
   return (response) => {
     if (response === null) return { challenge: '' };
     if (done !== null) return done; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
     const text = response.toString('utf8');
-    if (begun === null) {
+    if (firstRound === null) {
       const [, header = '', authzid, bare = '', written = '', clientNonce = ''] =
         CLIENT_FIRST.exec(text) ?? [];
       const name = written.replaceAll('=2C', ',').replaceAll('=3D', '=');
@@ -68,10 +68,10 @@ function scram(check: PasswordCheck, peer: string): Exchange {
       const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
       const { salt, rounds } = check.saltFor(name, peer);
       const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
-      begun = { header, first: `${bare},${challenge}`, name, nonce };
+      firstRound = { header, first: `${bare},${challenge}`, name, nonce };
       return { challenge };
     }
-    const { header, first, name, nonce } = begun;
+    const { header, first, name, nonce } = firstRound;
     const [, withoutProof = '', binding = '', repeated, proof = ''] = CLIENT_FINAL.exec(text) ?? [];
     if (repeated !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
     const authMessage = `${first},${withoutProof}`;

@@ -164,7 +164,7 @@ const nextHopOf = ({ hostname, address, port }: Dialled): string =>
   `${isIP(hostname) ? '' : hostname}[${address}]:${port}`;
 
 /** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
-function untilTlsWorks(result: DeliveryResult): DeliveryResult {
+function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
   const { outcome, remote, stage, text } = result;
   const namesTls =
     stage !== 'data' && /(?:^|\s)(?:STARTTLS|TLS|SSL|encrypt(?:ed|ion))(?![\w.-]*@)\b/i.test(text);
@@ -176,7 +176,7 @@ function untilTlsWorks(result: DeliveryResult): DeliveryResult {
 function connectionOver(
   session: SmtpSession,
   dialled: Dialled,
-  proof: Proof | null,
+  authenticatedBy: Proof | null,
   limits: CommandLimits,
   isFallback: boolean,
 ): Connection {
@@ -192,7 +192,7 @@ function connectionOver(
   return {
     nextHop: nextHopOf(dialled),
     tls: tlsOf(session),
-    proof: tlsOf(session) === null ? null : proof,
+    proof: tlsOf(session) === null ? null : authenticatedBy,
     certificateFault: certificateErrorOf(session),
     offer: {
       dsn: offers('DSN'),
@@ -214,7 +214,7 @@ function connectionOver(
       replies.wake = null;
       const delivered = await transact(session, transmission, content, sizeBytes, limits);
       listen();
-      return isFallback ? { ...delivered, results: delivered.results.map(untilTlsWorks) } : delivered;
+      return isFallback ? { ...delivered, results: delivered.results.map(deferIfTlsRequired) } : delivered;
     },
     onEnd: (listener) => void socket.once('close', listener),
     quit() {

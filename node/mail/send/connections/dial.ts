@@ -53,8 +53,8 @@ export const systemRecords: ResolveRecords = async (domain, type) =>
 
 /** `source` applies to SMTP connections to other servers. */
 export function createDial(mx: MxResolver, source: Source = {}): Dial {
-  return (spec, given) => {
-    const options = spec.isOwn || spec.webmail ? given : { ...given, source };
+  return (spec, dialOptions) => {
+    const options = spec.isOwn || spec.webmail ? dialOptions : { ...dialOptions, source };
     return spec.target.kind === 'host'
       ? dialHost(spec.target.host, spec.port, options)
       : dialMx(spec.target.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
@@ -171,11 +171,11 @@ const nameOf = ({ target, port }: Hop): string =>
  */
 export function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
-  let turn = 0;
+  let roundRobinCounter = 0;
 
   function inOrder({ target, port, others = [], spread }: DestinationSpec): Hop[] {
     const all: Hop[] = [{ target, port }, ...others];
-    const from = spread ? turn++ % all.length : 0;
+    const from = spread ? roundRobinCounter++ % all.length : 0;
     const rotated = [...all.slice(from), ...all.slice(0, from)];
     const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
     return [...rotated.filter((hop) => !isBackedOff(hop)), ...rotated.filter(isBackedOff)];

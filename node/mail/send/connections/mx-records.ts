@@ -43,7 +43,7 @@ interface MxRecord {
 export function mxRecords(
   resolve: ResolveRecords,
   rules: RequirementSources,
-  own?: OwnHost,
+  self?: OwnHost,
   source: Source = {},
 ): MxRecords {
   const { policy, dns } = rules;
@@ -85,13 +85,13 @@ export function mxRecords(
   }
 
   /** RFC 5321 §5.1: hosts that are not preferred to this gateway would only send the message back. */
-  async function beforeOwn(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
-    if (own === undefined) return records;
-    const local = new Set(own.addresses());
+  async function preferredToSelf(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
+    if (self === undefined) return records;
+    const local = new Set(self.addresses());
     const isOwn = await Promise.all(
       records.map(async ({ exchange }) => {
         if (!exchange || isIP(exchange)) return local.has(exchange ?? '');
-        if (normalised(exchange) === normalised(own.name)) return true;
+        if (normalised(exchange) === normalised(self.name)) return true;
         const found = await Promise.all(
           ['A', 'AAAA'].map((type) => addressesOf(exchange, type).catch(() => [])),
         );
@@ -136,8 +136,8 @@ export function mxRecords(
     async resolveRecords(name, type) {
       if (type !== 'MX') return usableAddresses(name, type);
       const found = best((await lookUp(name, type)) as MxRecord[]);
-      if (found.length === 0) await beforeOwn([{ exchange: name }]);
-      const records = await beforeOwn(found);
+      if (found.length === 0) await preferredToSelf([{ exchange: name }]);
+      const records = await preferredToSelf(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
       // Without MX records, the domain itself is the host.
       const allowedHosts = await allowed(records.length === 0 ? [name] : hosts);

@@ -39,7 +39,7 @@ export interface Job {
    * `again`: the connection ended before all recipients had an answer. `next`: deferred recipients are left for another
    * server; `run` or `withdrawn` must follow.
    */
-  run(turn: Slot): Promise<'done' | 'again' | 'next'>;
+  run(slot: Slot): Promise<'done' | 'again' | 'next'>;
   /** Its previous attempt ended with a failed TLS handshake. */
   readonly failedHandshake: boolean;
   /** The destination is unreachable and suspended until `untilMs`. */
@@ -86,7 +86,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   const runs = new Set<Promise<unknown>>();
   let dialling = 0;
   /** Jobs that wait for a connection to another server. */
-  const moving = new Set<Job>();
+  const failingOver = new Set<Job>();
   /** Connections being opened for a message that another server has deferred. */
   let redialling = 0;
   let failures = 0;
@@ -187,10 +187,10 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   async function transmit(at: ConnectedServer, fresh: boolean, isCounted: boolean): Promise<void> {
     const { connection } = at;
     for (let isFirst = true; ; isFirst = false) {
-      const needsTurn = !(isFirst && isCounted);
-      const job = mayStart(!needsTurn) ? nextJob() : undefined;
+      const needsRateToken = !(isFirst && isCounted);
+      const job = mayStart(!needsRateToken) ? nextJob() : undefined;
       if (job === undefined) break;
-      if (needsTurn) limits.begins();
+      if (needsRateToken) limits.begins();
       const result = await job.run(slotAt(at, fresh && isFirst, 1));
       if (result === 'again') waiting.unshift(job);
       if (result === 'next') {
@@ -237,11 +237,11 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     ports.log.info({ destination: spec.key, server: first }, 'deferred, trying the next server');
     for (let end = 'next'; end !== 'done'; ) {
       redialling += 1;
-      moving.add(job);
+      failingOver.add(job);
       const at = await connect(tried, () => job.failedHandshake);
       redialling -= 1;
       if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
-      const isWanted = moving.delete(job);
+      const isWanted = failingOver.delete(job);
       if (!isWanted || at instanceof DialError || !ports.mayCarry() || !job.mayRun()) {
         if (isWanted) job.withdrawn();
         end = 'done';
@@ -288,7 +288,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     withdraw(job) {
       const at = waiting.indexOf(job);
       if (at >= 0) waiting.splice(at, 1)[0]?.withdrawn();
-      else if (moving.delete(job)) job.withdrawn();
+      else if (failingOver.delete(job)) job.withdrawn();
     },
     get isFull() {
       const limit = failures > 0 ? PROBES_MAX : limits.isSlow ? WAITING_SLOW_MAX : WAITING_MAX;

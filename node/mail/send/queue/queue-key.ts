@@ -26,20 +26,20 @@ import {
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 
 /** Decrypts a message's key from its box. Rejects if the box was sealed to another key. */
-export type OpenBox = (box: Uint8Array) => Promise<Uint8Array>;
+export type OpenBox = (sealedKey: Uint8Array) => Promise<Uint8Array>;
 
 /** O_SYNC, because the permission model forbids fsync on a descriptor (node/platform/config/permission-arguments.ts). */
 const DURABLY = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
 
 function writeOnce(path: string, bytes: Uint8Array, mode: number): void {
-  const draft = `${path}.tmp`;
-  const fd = openSync(draft, DURABLY, mode);
+  const tempPath = `${path}.tmp`;
+  const fd = openSync(tempPath, DURABLY, mode);
   try {
     writeFileSync(fd, bytes); // Unlike `writeSync`, this never stops after a partial write.
   } finally {
     closeSync(fd);
   }
-  renameSync(draft, path);
+  renameSync(tempPath, path);
 }
 
 /** Creates whatever is missing. The public key is always derived from the private one. */
@@ -53,7 +53,7 @@ export function openQueueKey(layout: Layout): OpenBox {
   if (!existsSync(layout.queuePublicKey) || !readFileSync(layout.queuePublicKey).equals(publicKey)) {
     writeOnce(layout.queuePublicKey, publicKey, WORLD_READABLE_MODE);
   }
-  return async (box) => openWithPrivateKey(privateKey, box);
+  return async (sealedKey) => openWithPrivateKey(privateKey, sealedKey);
 }
 
 /** Returns a function that reads the header of a sealed file each time the file has changed. It resolves to null if the file is missing. */

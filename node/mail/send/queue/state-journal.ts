@@ -117,7 +117,7 @@ export async function openStateJournal(
   let fileBytes = sizeBytes;
   let fileLines = lines;
   /** This many ids of finished messages do not count as stale. */
-  let leftKept = GONE_IDS_MAX;
+  let finishedIdsRetained = GONE_IDS_MAX;
   let batch: string[] = [];
   let waiters: (() => void)[] = [];
   let running: Promise<void> | null = null;
@@ -145,7 +145,7 @@ export async function openStateJournal(
       try {
         await commit(lines);
         for (const resolve of committed) resolve();
-        const needed = waiting.size + Math.min(left.size, leftKept);
+        const needed = waiting.size + Math.min(left.size, finishedIdsRetained);
         if (fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await compact();
       } catch (error) {
         broken = true;
@@ -184,9 +184,9 @@ export async function openStateJournal(
       if (left.size <= GONE_IDS_MAX) break;
       if (!referenced.has(id)) left.delete(id);
     }
-    leftKept = Math.max(GONE_IDS_MAX, left.size);
-    const draft = `${path}.tmp`;
-    const next = await open(draft, 'w', FILE_MODE);
+    finishedIdsRetained = Math.max(GONE_IDS_MAX, left.size);
+    const tempPath = `${path}.tmp`;
+    const next = await open(tempPath, 'w', FILE_MODE);
     let written: { bytes: number; lines: number };
     try {
       written = await writeLines(next, currentLines());
@@ -197,7 +197,7 @@ export async function openStateJournal(
       throw error;
     }
     await next.close();
-    await rename(draft, path);
+    await rename(tempPath, path);
     await syncNamesIn(layout.queueState);
     await file.close();
     file = await open(path, 'a', FILE_MODE);

@@ -91,13 +91,13 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   }
 
   async function pollServer(onResponse: () => void): Promise<void> {
-    for (let mark = ''; !stopped; ) {
+    for (let cursor = ''; !stopped; ) {
       if (known !== shared) await register();
-      const query = new URLSearchParams({ gateway, mark });
+      const query = new URLSearchParams({ gateway, mark: cursor });
       const response = await client.call('GET', `/news?${query}`, pollResponseSchema);
       if (stopped) return;
       onResponse();
-      mark = response.mark;
+      cursor = response.mark;
       ports.onResponse(response);
       await fetchItems(response);
     }

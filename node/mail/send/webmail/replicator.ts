@@ -8,8 +8,8 @@ import { type ServerClient, ServerError } from './server-client.ts';
 const CONCURRENCY = 4;
 
 const PAUSE_MS = 2000; // Messages are delivered to each server directly, so most rows already match.
-const AFTER_FAULT_MS = 15_000;
-const LONG_MS = 10_000; // A replication that takes longer is shown to administrators.
+const RETRY_PAUSE_MS = 15_000;
+const SLOW_REPLICATION_MS = 10_000; // A replication that takes longer is shown to administrators.
 
 export interface Replicator {
   /** Records a server's latest poll response. */
@@ -36,7 +36,7 @@ export function createReplicator(ports: {
   /** For each pair of servers, the last change of the source that the target has. */
   const done = new Map<string, string>();
   /** The same for failed sign-ins. */
-  const failedMarks = new Map<string, string>();
+  const failureCursors = new Map<string, string>();
   const behind = new Map<string, number>();
   let timer: NodeJS.Timeout | undefined;
   let running: Promise<void> = Promise.resolve();
@@ -63,7 +63,7 @@ export function createReplicator(ports: {
 
   async function copy(from: OnlineServer, to: OnlineServer): Promise<void> {
     const { name } = to.client.route;
-    const slow = setTimeout(markBehind, LONG_MS, name);
+    const slow = setTimeout(markBehind, SLOW_REPLICATION_MS, name);
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
       const { hasLease, last } = await copyMailboxes(from.client, to.client, gateway);
@@ -84,12 +84,12 @@ export function createReplicator(ports: {
   /** Runs after the mailboxes, and never fails their replication. */
   async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
     const pair = pairOf(from, to);
-    const mark = failedMarks.get(pair) ?? '';
-    const next = await copyFailedSignIns(from.client, to.client, mark).catch((error: Error) => {
+    const cursor = failureCursors.get(pair) ?? '';
+    const next = await copyFailedSignIns(from.client, to.client, cursor).catch((error: Error) => {
       log.warn({ to: to.client.route.name, error: error.message }, 'cannot replicate failed sign-ins');
-      return mark;
+      return cursor;
     });
-    failedMarks.set(pair, next);
+    failureCursors.set(pair, next);
   }
 
   async function copyAll(): Promise<number> {
@@ -97,7 +97,7 @@ export function createReplicator(ports: {
     for (const [from, to] of pendingPairs()) {
       if (stopped) return 0;
       await copy(from, to).catch(() => {
-        pauseMs = AFTER_FAULT_MS;
+        pauseMs = RETRY_PAUSE_MS;
       });
     }
     return pauseMs;
@@ -181,11 +181,11 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
 }
 
 /**
- * Shares failed sign-ins, so that a second server does not give an attacker more guesses. `mark` is the previous
+ * Shares failed sign-ins, so that a second server does not give an attacker more guesses. `cursor` is the previous
  * result. Rejects with `ServerError`.
  */
-async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: string): Promise<string> {
-  const path = `/failed-sign-ins?after=${encodeURIComponent(mark)}`;
+async function copyFailedSignIns(from: ServerClient, to: ServerClient, cursor: string): Promise<string> {
+  const path = `/failed-sign-ins?after=${encodeURIComponent(cursor)}`;
   const { mark: next, failures, right } = await from.call('GET', path, failedSchema);
   if (failures.length > 0 || Object.keys(right).length > 0)
     await to.send('PUT', '/failed-sign-ins', { failures, right });
@@ -199,9 +199,9 @@ async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> 
 }
 
 async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
-  const { wanted } = await to.call('POST', '/rows', wantedSchema, { rows });
-  const wantedKeys = new Set(wanted);
-  const missing = rows.filter(({ key }) => wantedKeys.has(key));
+  const { wanted: requestedKeys } = await to.call('POST', '/rows', wantedSchema, { rows });
+  const missingKeys = new Set(requestedKeys);
+  const missing = rows.filter(({ key }) => missingKeys.has(key));
   await copyContents(from, to, missing);
 }
 

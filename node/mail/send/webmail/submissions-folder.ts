@@ -17,7 +17,7 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 const SUFFIX = '.sgf';
 const ENDED = /^(.+)\.sgf\.(taken|refused)$/;
 const REFUSED_KEPT_MS = 30 * 86_400_000;
-const MARK_KEPT_MS = 60_000; // A server's latest response may be out of date.
+const IMPORTED_RETENTION_MS = 60_000; // A server's latest response may be out of date.
 
 export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused';
 
@@ -49,18 +49,18 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
       return exists(pathOf(name)) ? 'waits' : 'absent';
     },
     async save(name, octets) {
-      const draft = pathOf(name, '.tmp');
-      const file = await open(draft, 'w', FILE_MODE);
+      const tempPath = pathOf(name, '.tmp');
+      const file = await open(tempPath, 'w', FILE_MODE);
       try {
         for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
         await file.datasync();
       } catch (error) {
-        rmSync(draft, { force: true });
+        rmSync(tempPath, { force: true });
         throw error;
       } finally {
         await file.close();
       }
-      renameSync(draft, pathOf(name));
+      renameSync(tempPath, pathOf(name));
       await sync.sync();
     },
     done: (name) => rmSync(pathOf(name, '.taken'), { force: true }),
@@ -72,7 +72,7 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
         const path = join(folder, file);
         const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
         const isExpired =
-          state === 'taken' ? !isListed(name) && ageMs > MARK_KEPT_MS : ageMs > REFUSED_KEPT_MS;
+          state === 'taken' ? !isListed(name) && ageMs > IMPORTED_RETENTION_MS : ageMs > REFUSED_KEPT_MS;
         if (isExpired) rmSync(path, { force: true });
         else if (state === 'refused') refused += 1;
       }

@@ -63,14 +63,14 @@ export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
  * additional PEM anchors for `verified`. Throws if it is unreadable.
  */
 export function tlsLevels(caFile: string | null): TlsOptionsOf {
-  const own = caFile === null ? [] : [readPemFile(caFile)];
+  const extraCas = caFile === null ? [] : [readPemFile(caFile)];
   const result = new Map<TlsLevel, ConnectionOptions>();
 
   function make(level: TlsLevel): ConnectionOptions {
     if (level === 'none') return {};
     if (level === 'mandatory')
       return { secureContext: createSecureContext(MODERN), rejectUnauthorized: false };
-    const ca = [...getCACertificates('default'), ...own];
+    const ca = [...getCACertificates('default'), ...extraCas];
     // The certificate is verified for TLS reports, but always accepted.
     if (level === 'opportunistic')
       return { secureContext: createSecureContext({ ...LEGACY, ca }), rejectUnauthorized: false };

@@ -24,10 +24,10 @@ export async function classifyWithKeys(
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(first.mail))
     waitForDirectory(planMail(first.mail, ruleSetFor), parsed.header.session.receivedAtMs, Date.now());
-  const wanted = keysToFind(first.mail, ruleSetFor);
+  const neededKeys = keysToFind(first.mail, ruleSetFor);
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const name = { spoolId: parsed.header.spoolId, messageId };
-  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), callMain);
+  const { mayHaveChanged, failed } = await findKeys(neededKeys, name, Date.now(), callMain);
   const known = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers) : first;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
   return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };

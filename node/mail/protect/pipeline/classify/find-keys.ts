@@ -30,15 +30,15 @@ interface SearchResult {
   readonly failed: ReadonlyMap<string, FailedLookup>;
 }
 
-/** `wanted` maps each address to the methods for which a key would help. */
+/** `neededKeys` maps each address to the methods for which a key would help. */
 export async function findKeys(
-  wanted: ReadonlyMap<string, readonly SignMethod[]>,
+  neededKeys: ReadonlyMap<string, readonly SignMethod[]>,
   mail: MailName,
   atMs: number,
   callMain: CallMain,
 ): Promise<SearchResult> {
   const failed = new Map<string, FailedLookup>();
-  const searches = [...wanted].map(async ([address, methods]) => {
+  const searches = [...neededKeys].map(async ([address, methods]) => {
     const { sources, waitMs, hasKey = false } = await callMain('keySources', { address, methods });
     const deadlineMs = performance.now() + waitMs;
     const errors: string[] = [];

@@ -42,12 +42,12 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     ...(header.session.cloud && { cloud: header.session.cloud }),
     receivedAtMs: header.session.receivedAtMs,
   };
-  const own = header.envelope.recipients.map((r) => r.address);
+  const envelopeRecipients = header.envelope.recipients.map((r) => r.address);
   let others: readonly string[] = [];
   const lookedUp = new Set<string>();
   // Usually one pass. More are needed for addresses that only the rules mention, and for directory lookups.
   for (;;) {
-    const known = await requestFacts({ ...request, recipients: [...own, ...others] });
+    const known = await requestFacts({ ...request, recipients: [...envelopeRecipients, ...others] });
     const commands = effectiveCommands(known.policy.book.book.commands);
     const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
@@ -98,17 +98,17 @@ function collectAddresses(
 /** The recipients whose missing keys would affect the decision, with the relevant methods. */
 export function keysToFind(mail: ClassifiedMail, ruleSetFor: RuleSetFor): Map<string, readonly SignMethod[]> {
   const { header, facts, recipientFacts } = mail;
-  const wanted = new Map<string, readonly SignMethod[]>();
-  if (header.portalCopy) return wanted;
-  const own = header.envelope.recipients.map(({ address }) => address);
+  const neededKeys = new Map<string, readonly SignMethod[]>();
+  if (header.portalCopy) return neededKeys;
+  const envelopeRecipients = header.envelope.recipients.map(({ address }) => address);
   const forwarded = collectAddresses(mail, ruleSetFor, (book, mailFacts, recipient, past) =>
     referencedAddresses(book, mailFacts, recipient, past, ['forward']),
   );
-  for (const address of new Set([...own, ...forwarded])) {
+  for (const address of new Set([...envelopeRecipients, ...forwarded])) {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
     const methods = requiredKeys(ruleSetFor(address), facts, recipient, header.pastRules ?? []);
-    if (methods.length > 0) wanted.set(address, methods);
+    if (methods.length > 0) neededKeys.set(address, methods);
   }
-  return wanted;
+  return neededKeys;
 }

@@ -125,8 +125,11 @@ export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['
     }
     const { what, form } = protection;
     if (what === 'compressed') return;
-    const beside = hasMarkup && what === 'encrypted' && form !== 'file' ? 'beside-html' : 'form';
-    found.push({ what, why: inMail ? 'attached-mail' : form === 'html' ? 'in-html' : (why ?? beside) });
+    const defaultReason = hasMarkup && what === 'encrypted' && form !== 'file' ? 'beside-html' : 'form';
+    found.push({
+      what,
+      why: inMail ? 'attached-mail' : form === 'html' ? 'in-html' : (why ?? defaultReason),
+    });
   };
   collect(entity, false);
   return found;

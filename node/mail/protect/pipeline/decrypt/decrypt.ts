@@ -63,11 +63,11 @@ export async function openMail(
     verdict: NO_PROTECTION,
     opened: false,
   };
-  const asWritten = { ...asReceived, verdict: withWriter(received) };
+  const unprotectedVersion = { ...asReceived, verdict: portalAuthorVerdict(received) };
   const shared = new Map<string, Version>();
   const byCacheKey = new Map<string, Version>();
   const budget = newBudget();
-  let forAll: Version | null = null;
+  let commonVersion: Version | null = null;
   for (const recipient of facts.recipients) {
     // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
     const isRetry = mail.facts.zone === 'inside' && recipient.isOurs && asksForRetry(mail, recipient.address);
@@ -75,8 +75,8 @@ export async function openMail(
       versions.set(recipient.address, asReceived);
       continue;
     }
-    if (forAll) {
-      versions.set(recipient.address, forAll);
+    if (commonVersion) {
+      versions.set(recipient.address, commonVersion);
       continue;
     }
     const { weakCiphers = [], unpackWinmail } = policyFor(recipient.address);
@@ -99,8 +99,11 @@ export async function openMail(
     };
     const opened = await (isRetry ? openLayers : openWithSentKeys)(mail, context);
     if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
-    const version = versionOf(mail, opened, asWritten, { ports, unpacks: unpackWinmail !== 'never' });
-    if (!opened.layers.some((layer) => layer.kind === 'encrypted')) forAll = version; // No private key was needed.
+    const version = versionOf(mail, opened, unprotectedVersion, {
+      ports,
+      unpacks: unpackWinmail !== 'never',
+    });
+    if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
     const key = facts.recipients.length > 1 ? keyOf(version) : ''; // Reads the whole message.
     const deduplicated = shared.get(key) ?? version;
     shared.set(key, deduplicated);
@@ -120,7 +123,7 @@ function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, poli
 }
 
 /** Reports a message as written in the portal or webmail only if From matches the signed-in user. */
-function withWriter({ from, header: { session } }: ClassifiedMail): Verdict {
+function portalAuthorVerdict({ from, header: { session } }: ClassifiedMail): Verdict {
   const written = writtenIn(session);
   const isOwn = written !== null && from !== null && addressKey(from) === addressKey(written.address);
   return isOwn ? { ...NO_PROTECTION, writtenIn: written } : NO_PROTECTION;

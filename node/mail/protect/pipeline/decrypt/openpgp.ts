@@ -148,15 +148,15 @@ export async function openInlinePgp(mail: MailContent, context: OpenContext): Pr
   }
   if (!found.pieces.some((piece) => piece.kind === 'opened')) return { layers, inside: null, unwraps: false };
   const declared = mail.entity.contentType.parameters.get('charset') ?? null;
-  const shown = found.pieces.map((piece) =>
+  const entities = found.pieces.map((piece) =>
     piece.kind === 'opened'
       ? inlineEntity(piece, piece.charset ?? declared, found.whole)
       : textEntity(charsetFor(piece.text, declared), [piece.text]),
   );
   // Decrypted content becomes a separate entity and is never joined with the surrounding text.
-  const [only] = shown;
+  const [only] = entities;
   if (found.whole && only) return { layers, inside: entityOf(octetsOf(gather(only))), unwraps: true };
-  const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), shown);
+  const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
   return { layers, inside: entityOf(octetsOf(gather(inside))), unwraps: true, left: [] };
 }
 

@@ -54,9 +54,9 @@ export async function openParts(
   // These are not unwrapped next to an attached message, so their HTML cannot be disarmed.
   const hasWrappers =
     wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
-  const steps: Steps = { mail, context, open, marked, hasWrappers };
+  const partsContext: PartsContext = { mail, context, open, marked, hasWrappers };
   if (found.length === 1 && rest.length === 0 && first.kind !== 'file') {
-    const { layers, content, left } = await openPart(first, steps);
+    const { layers, content, left } = await openPart(first, partsContext);
     return { layers, inside: content, unwraps: content !== null, left };
   }
   let layers: LayerReport[] = [];
@@ -64,7 +64,7 @@ export async function openParts(
   const signers = new Set<string>();
   const contents = new Map<Part, MailContent>();
   for (const [i, part] of found.entries()) {
-    const result = i < OPENED_MAX ? await openPart(part, steps) : leaveClosed(part, steps);
+    const result = i < OPENED_MAX ? await openPart(part, partsContext) : leaveClosed(part, partsContext);
     // Unencrypted siblings make the encryption partial. Signatures on parts never count for the whole message.
     signers.add(signerOf(result.layers));
     for (const layer of result.layers)
@@ -77,7 +77,7 @@ export async function openParts(
     if (part.kind === 'ordinary') left.push(...leftClosedIn({ ...mail, entity: part.entity }));
   }
   if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
-  const inside = reassemble(parts, contents, steps);
+  const inside = reassemble(parts, contents, partsContext);
   return { layers: inside ? layers : layers.map(asUndecrypted), inside, unwraps: inside !== null, left };
 }
 
@@ -90,7 +90,7 @@ function signerOf(layers: readonly LayerReport[]): string {
 const signedApart = (layer: LayerReport): LayerReport =>
   layer.kind === 'signed' && layer.problem === 'part-only' ? { ...layer, problem: 'signed-apart' } : layer;
 
-interface Steps {
+interface PartsContext {
   readonly mail: MailContent;
   readonly context: OpenContext;
   readonly open: Open;
@@ -107,7 +107,8 @@ const containsWrapper = ({ octets }: MailContent, part: Part): boolean =>
       entity.contentType.value === 'multipart/encrypted' || protectedPart({ octets, entity })?.form === 'cms',
   );
 
-const isBesideMarkup = (part: Part, { marked }: Steps): boolean => marked.size > (marked.has(part) ? 1 : 0);
+const isBesideMarkup = (part: Part, { marked }: PartsContext): boolean =>
+  marked.size > (marked.has(part) ? 1 : 0);
 
 function partsOf(mail: MailContent): Part[] {
   const { children } = mail.entity;
@@ -119,7 +120,7 @@ function partsOf(mail: MailContent): Part[] {
       parts.push({ start: entity.start, end: next.end, entity: next, kind: 'pgp-mime' });
       i += 1;
     } else {
-      const text = textWithTwin({ ...mail, entity });
+      const text = armouredAlternative({ ...mail, entity });
       const kind = kindOf({ ...mail, entity: text ?? entity });
       parts.push({ start: entity.start, end: entity.end, entity: text ?? entity, kind });
     }
@@ -149,29 +150,33 @@ function isBlank({ octets, entity }: MailContent): boolean {
 }
 
 /** Returns the armoured text of a `multipart/alternative` whose HTML has the same content and can be dropped; otherwise null. */
-export function textWithTwin({ octets, entity }: MailContent): MimeEntity | null {
+export function armouredAlternative({ octets, entity }: MailContent): MimeEntity | null {
   const [text, html] = entity.children;
   if (entity.contentType.value !== 'multipart/alternative') return null;
   if (!text || !html || entity.children.length !== 2) return null;
   const found = protectedPart({ octets, entity: text });
-  const isTwin =
+  const hasHtmlAlternative =
     html.contentType.value === 'text/html' && found?.form === 'inline' && found.what === 'encrypted';
-  return isTwin && sameText(octets, text, html) ? text : null;
+  return hasHtmlAlternative && sameText(octets, text, html) ? text : null;
 }
 
-async function openPart(part: Part, steps: Steps): Promise<Opened> {
-  const { mail, context, open } = steps;
-  const own: MailContent = { ...mail, entity: part.entity };
-  const besideMarkup = isBesideMarkup(part, steps);
-  if (part.kind === 'file') return openedBy(await openPgpFile(own, context));
-  if (part.kind === 'signed') return open(own, { ...context, onlyVerifies: besideMarkup });
+async function openPart(part: Part, partsContext: PartsContext): Promise<Opened> {
+  const { mail, context, open } = partsContext;
+  const partContent: MailContent = { ...mail, entity: part.entity };
+  const besideMarkup = isBesideMarkup(part, partsContext);
+  if (part.kind === 'file') return openedBy(await openPgpFile(partContent, context));
+  if (part.kind === 'signed') return open(partContent, { ...context, onlyVerifies: besideMarkup });
   if (part.kind === 'attached') {
     const isSafe =
-      !steps.hasWrappers && [...steps.marked].every((other) => other === part || canDisarm(other));
-    return isSafe ? openAttached(own, context, open) : leaveClosed(part, steps);
+      !partsContext.hasWrappers &&
+      [...partsContext.marked].every((other) => other === part || canDisarm(other));
+    return isSafe ? openAttached(partContent, context, open) : leaveClosed(part, partsContext);
   }
-  if (part.kind === 'left' || besideMarkup) return leaveClosed(part, steps);
-  const opened = part.kind === 'pgp-mime' ? await openPgpMime(own, steps) : await open(own, context);
+  if (part.kind === 'left' || besideMarkup) return leaveClosed(part, partsContext);
+  const opened =
+    part.kind === 'pgp-mime'
+      ? await openPgpMime(partContent, partsContext)
+      : await open(partContent, context);
   const { scratch } = context.ports.settings.layout;
   return { ...opened, content: opened.content && disarmUnproven(opened.content, opened.layers, scratch) };
 }
@@ -185,8 +190,8 @@ const canDisarm = ({ kind, entity }: Part): boolean =>
       : part.contentType.value === 'text/html' || !containsMarkup(part),
   );
 
-async function openPgpMime(own: MailContent, { context, open }: Steps): Promise<Opened> {
-  const outer = openedBy(await openPgpMessage(own, context));
+async function openPgpMime(partContent: MailContent, { context, open }: PartsContext): Promise<Opened> {
+  const outer = openedBy(await openPgpMessage(partContent, context));
   if (!outer.content) return outer;
   const inner = await open(outer.content, context);
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
@@ -194,16 +199,20 @@ async function openPgpMime(own: MailContent, { context, open }: Steps): Promise<
 
 const openedBy = ({ layers, inside, left = [] }: LayerResult): Opened => ({ layers, content: inside, left });
 
-function leaveClosed(part: Part, steps: Steps): Opened {
-  const why = part.kind !== 'left' && isBesideMarkup(part, steps) ? 'beside-html' : undefined;
-  return { layers: [], content: null, left: leftClosedIn({ ...steps.mail, entity: part.entity }, why) };
+function leaveClosed(part: Part, partsContext: PartsContext): Opened {
+  const why = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
+  return {
+    layers: [],
+    content: null,
+    left: leftClosedIn({ ...partsContext.mail, entity: part.entity }, why),
+  };
 }
 
 /** Reassembles the message with the unwrapped parts. With several texts, HTML is disarmed so that none can exfiltrate another. */
 function reassemble(
   parts: readonly Part[],
   contents: ReadonlyMap<Part, MailContent>,
-  { mail, context, marked }: Steps,
+  { mail, context, marked }: PartsContext,
 ): MailContent | null {
   const { scratch: folder } = context.ports.settings.layout;
   const texts = [...contents.keys()].filter(({ kind }) => kind !== 'file');

@@ -47,16 +47,16 @@ export function certificateForReplies(
   sent: readonly Uint8Array[],
   address: string,
 ): SignerAnnouncement['forAnswers'] {
-  const { certificate: own, encryptionCertificate: named } = signer;
-  if (own === null) return null;
+  const { certificate: signingCertificate, encryptionCertificate: named } = signer;
+  if (signingCertificate === null) return null;
   const isSuitable = (certificate: X509Certificate): boolean =>
     !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
-  const chosen = [named, own].find((item) => item !== null && isSuitable(item));
+  const chosen = [named, signingCertificate].find((item) => item !== null && isSuitable(item));
   const found =
     chosen ??
     sent
       .flatMap(readable)
-      .filter((item) => item.subject.key === own.subject.key && isSuitable(item))
+      .filter((item) => item.subject.key === signingCertificate.subject.key && isSuitable(item))
       .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
   return found ? { certificate: found.der, others: sent } : null;
 }

@@ -89,8 +89,8 @@ export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
   }
-  const rank = (wanted: string | null): number =>
-    wanted === null ? -1 : addresses.findIndex((address) => addressKey(address) === addressKey(wanted));
+  const rank = (target: string | null): number =>
+    target === null ? -1 : addresses.findIndex((address) => addressKey(address) === addressKey(target));
   const bound = rank(from);
   const at = bound >= 0 ? bound : rank(sender);
   const first = addresses[at];

@@ -13,7 +13,7 @@ import { isTextFile, leftClosedIn, protectedPart } from '../content/protected-pa
 import { isEncryptedMessage, openAttached } from './attached-message.ts';
 import type { LayerResult, OpenContext, Opened } from './layer.ts';
 import { openInlinePgp, openPgpEncrypted, openPgpFile, partOf, verifyPgpSigned } from './openpgp.ts';
-import { openParts, textWithTwin } from './protected-parts.ts';
+import { armouredAlternative, openParts } from './protected-parts.ts';
 import { markedUnchecked } from './signer-validation.ts';
 import { openCms, verifyCmsSigned } from './smime.ts';
 
@@ -33,10 +33,10 @@ export async function openLayers(mail: MailContent, context: OpenContext): Promi
   for (let pass = 0; pass < LAYERS_MAX; pass++) {
     // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
     const keepsSignature = content === null && layers.length > 0;
-    if ((pass > 0 && context.onlyVerifies) || (keepsSignature && !opensInside(current))) break;
+    if ((pass > 0 && context.onlyVerifies) || (keepsSignature && !needsUnwrapping(current))) break;
     const result = await openOne(current, context);
     if (!result) break;
-    layers = [...layers.map((outer) => aroundOpened(outer, result.layers)), ...result.layers];
+    layers = [...layers.map((outer) => downgradeOuterSignature(outer, result.layers)), ...result.layers];
     if (result.inside && (result.unwraps || content !== null)) content = result.inside;
     if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
     current = result.inside;
@@ -44,7 +44,7 @@ export async function openLayers(mail: MailContent, context: OpenContext): Promi
   return { layers, content, left: leftClosedIn(current, context.onlyVerifies ? 'beside-html' : undefined) };
 }
 
-function opensInside(mail: MailContent): boolean {
+function needsUnwrapping(mail: MailContent): boolean {
   const root = protectedPart(mail);
   if (root !== null) return root.what !== 'signed' || root.form !== 'inline';
   return leftClosedIn(mail).some(({ what }) => what === 'encrypted');
@@ -54,7 +54,7 @@ function opensInside(mail: MailContent): boolean {
  * Anyone can sign a ciphertext without being able to read it, so such a signature does not prove authorship. A
  * signature over a text with an encrypted file covers only the text.
  */
-function aroundOpened(outer: LayerReport, inner: readonly LayerReport[]): LayerReport {
+function downgradeOuterSignature(outer: LayerReport, inner: readonly LayerReport[]): LayerReport {
   if (outer.kind !== 'signed') return outer;
   if (outer.outcome === 'not-verified' && !outer.onBehalf && outer.problem !== 'revocation-unknown')
     return outer;
@@ -101,7 +101,7 @@ async function openOne(mail: MailContent, context: OpenContext): Promise<LayerRe
     case 'multipart/mixed':
       return openParts(mail, context, openLayers);
     case 'multipart/alternative': {
-      const text = textWithTwin(mail);
+      const text = armouredAlternative(mail);
       return text && openInlinePgp({ ...mail, entity: text }, context);
     }
     default:

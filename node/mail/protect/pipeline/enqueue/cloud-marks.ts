@@ -20,13 +20,15 @@ export async function markCopies(
   return Promise.all(
     copies.map(async (copy) => {
       const { followedBy } = copy;
-      const own = await marked(copy, routing, keys);
-      return followedBy ? { ...own, followedBy: await markCopies(followedBy, routing, keys) } : own;
+      const markedCopy = await withLoopMarks(copy, routing, keys);
+      return followedBy
+        ? { ...markedCopy, followedBy: await markCopies(followedBy, routing, keys) }
+        : markedCopy;
     }),
   );
 }
 
-async function marked(
+async function withLoopMarks(
   copy: OutgoingCopy,
   routing: CloudRouting,
   keys: Pick<KeysPort, 'mac'>,

@@ -73,12 +73,12 @@ export async function enqueueMail(
     const served = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
       // `outgoing.copy` belongs to the group's first recipient.
-      const own = plans
+      const plannedCopy = plans
         .get(planned)
         ?.copies.find(
           ({ deliverTo }) => served.has(deliverTo) && !(outgoing.beside && deliverTo === planned),
         );
-      const { deliverTo } = own ?? outgoing.copy;
+      const { deliverTo } = plannedCopy ?? outgoing.copy;
       const list = byRecipient.get(planned) ?? [];
       byRecipient.set(planned, list);
       list.push({ queueId, deliverTo, protection: protectionLabel(outgoing.copy) });
@@ -227,14 +227,14 @@ function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
 function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const pieces = copy.pieces[Symbol.iterator]();
-  const held: Uint8Array[] = [];
+  const buffered: Uint8Array[] = [];
   for (let bytes = 0; bytes <= FOLLOW_UP_BYTES_MAX; ) {
     const next = pieces.next();
-    if (next.done) return { isSmall: true, copy: { ...copy, pieces: held } };
-    held.push(Uint8Array.prototype.slice.call(next.value));
+    if (next.done) return { isSmall: true, copy: { ...copy, pieces: buffered } };
+    buffered.push(Uint8Array.prototype.slice.call(next.value));
     bytes += next.value.length;
   }
-  return { isSmall: false, copy: { ...copy, pieces: allOf(held, pieces) } };
+  return { isSmall: false, copy: { ...copy, pieces: allOf(buffered, pieces) } };
 }
 
 /**

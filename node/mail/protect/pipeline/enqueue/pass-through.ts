@@ -89,14 +89,14 @@ async function passThroughReason(
     if (isAutomatic(fields)) return 'an automatic reply';
   }
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
-  const markAt = (destination: CloudDestination): string | undefined =>
+  const loopMarkFor = (destination: CloudDestination): string | undefined =>
     destination.startsWith('in/') ? cloud.inMark : cloud.outMark;
   const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
     const destination = cloudDestinationOf(address, routing);
     // Mail from one cloud server to another is a separate pass.
     if (destination === null || destination.slice(destination.indexOf('/') + 1) !== cloud.server)
       return false;
-    return isValidLoopMark(markAt(destination), destination, fields, Date.now(), mac);
+    return isValidLoopMark(loopMarkFor(destination), destination, fields, Date.now(), mac);
   };
   for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)

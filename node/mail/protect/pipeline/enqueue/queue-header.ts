@@ -36,11 +36,11 @@ export function queueHeader(
 }
 
 /** The custom report texts in the languages used for this sender. Built-in texts are omitted. */
-function reportTexts(own: NoticeTemplate, language: Language | undefined): ReportTexts {
+function reportTexts(template: NoticeTemplate, language: Language | undefined): ReportTexts {
   const isCustom = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
   return Object.fromEntries(
     reportLanguages(language).map((each) => {
-      const { failed, delayed, relayed } = own[each];
+      const { failed, delayed, relayed } = template[each];
       return [each, Object.fromEntries(Object.entries({ failed, delayed, relayed }).filter(isCustom))];
     }),
   );

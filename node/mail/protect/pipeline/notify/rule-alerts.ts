@@ -27,26 +27,26 @@ export async function ruleAlerts(
   const { envelope, session, spoolId, told: notified = [] } = mail.header; // legacy name
   // A released message may now match another rule, whose contacts have not been alerted yet.
   const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
-  const wanted = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
-  if (wanted.size === 0 || (await isOwnAlert(mail, ports))) return [];
+  const alertAddresses = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
+  if (alertAddresses.size === 0 || (await isOwnAlert(mail, ports))) return [];
   const isAutomated = envelope.sender === null || isAutomatic(mail.entity.header);
   const known = new Map(facts.recipients.map((item) => [item.address, item]));
   const notices: OutgoingNotice[] = [];
-  for (const to of wanted) {
-    const { isOurs = false, language = 'en', notices: own } = known.get(to) ?? {};
+  for (const to of alertAddresses) {
+    const { isOurs = false, language = 'en', notices: customTexts } = known.get(to) ?? {};
     if (isAutomated && (!isOurs || isFrom(mail, to))) continue;
-    const about = pending.filter(({ asks }) => asks?.alertTo.includes(to));
-    const tells = [...new Set(about.map(noticeOf))];
+    const matchingPlans = pending.filter(({ asks }) => asks?.alertTo.includes(to));
+    const tells = [...new Set(matchingPlans.map(noticeOf))];
     const quota = await ports.callMain('alertTurn', { to, rules: tells.join('\n') });
     if (quota.kind === 'silent') continue;
     const key = notified.length === 0 ? 'alert' : tells.join(' ');
     const { subject, text } = alertText({
       language,
       sender: envelope.sender,
-      recipients: about.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
+      recipients: matchingPlans.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
       receivedAtMs: session.receivedAtMs,
       traceId: spoolId,
-      own: own?.alert,
+      own: customTexts?.alert,
       pause: quota.kind === 'pause' ? quota : null,
     });
     const messageId = noticeId(mail, [key, to], ports);
@@ -58,7 +58,7 @@ export async function ruleAlerts(
       nowMs: Date.now(),
       messageId,
       kind: 'auto-generated',
-      mark: await markOf(messageId, ports),
+      mark: await alertMacOf(messageId, ports),
     });
     const zone = isOurs ? 'inside' : 'outside';
     notices.push({ key, kind: 'notice', sender: null, to, zone, pieces, tells });
@@ -75,13 +75,13 @@ const isFrom = ({ facts, from }: Planned, address: string): boolean =>
   );
 
 async function isOwnAlert({ entity: { header } }: Planned, ports: PipelinePorts): Promise<boolean> {
-  const mark = firstValue(header, NOTICE_HEADER.toLowerCase());
+  const claimedMac = firstValue(header, NOTICE_HEADER.toLowerCase());
   const messageId = firstValue(header, 'message-id');
-  return mark !== null && messageId !== null && mark === (await markOf(messageId, ports));
+  return claimedMac !== null && messageId !== null && claimedMac === (await alertMacOf(messageId, ports));
 }
 
 /** Uses the same key as the status MAC, with a different prefix. */
-async function markOf(messageId: string, { keys }: PipelinePorts): Promise<string> {
+async function alertMacOf(messageId: string, { keys }: PipelinePorts): Promise<string> {
   const data = utf8Bytes(`sealgate-notice 1\n${messageId}\n`);
   return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('base64');
 }

@@ -127,8 +127,8 @@ async function dkimProblem(
   fetch: Pick<FetchPort, 'askDns'>,
 ): Promise<string | null> {
   // Absent fields need not be signed: an added one would be detected as unsigned.
-  const wanted = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
-  if (new Set(wanted).size !== wanted.length) return 'it has a duplicate header field';
+  const fieldsToCover = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
+  if (new Set(fieldsToCover).size !== fieldsToCover.length) return 'it has a duplicate header field';
   const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and rarely needed.
   const { results } = await dkimVerify(Buffer.from(mail), {
     strict: true,
@@ -139,14 +139,14 @@ async function dkimProblem(
     },
   });
   const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();
-  const own = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
-  if (own.length === 0) return `it has no DKIM signature from ${domain}`;
-  const passing = own.filter(({ status }) => status.result === 'pass');
+  const aligned = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
+  if (aligned.length === 0) return `it has no DKIM signature from ${domain}`;
+  const passing = aligned.filter(({ status }) => status.result === 'pass');
   if (passing.length === 0)
-    return `its DKIM signature is invalid: ${own[0]?.status.comment ?? 'it does not verify'}`;
+    return `its DKIM signature is invalid: ${aligned[0]?.status.comment ?? 'it does not verify'}`;
   const coversAll = passing.some(({ signingHeaders }) => {
     const signed = new Set((signingHeaders?.keys ?? '').toLowerCase().split(/:\s*/));
-    return wanted.every((key) => signed.has(key));
+    return fieldsToCover.every((key) => signed.has(key));
   });
   return coversAll ? null : 'its DKIM signature does not cover all required fields';
 }

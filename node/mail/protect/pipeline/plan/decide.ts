@@ -82,8 +82,8 @@ function viewOf(mail: MaybeOpened): DecisionView {
     };
   });
   const { pastRules: past = [], portalCopy } = header;
-  const own = new Set(recipients.map(({ address }) => address));
-  const others = [...recipientFacts.values()].filter(({ address }) => !own.has(address));
+  const envelopeAddresses = new Set(recipients.map(({ address }) => address));
+  const others = [...recipientFacts.values()].filter(({ address }) => !envelopeAddresses.has(address));
   return { mail: facts, recipients, others, past, isPortalCopy: portalCopy !== undefined, wordsGiven };
 }
 
@@ -97,13 +97,13 @@ function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullabl
     return found;
   };
   // Decrypting an incoming message is proof enough, and saves reading it once more.
-  const isProven = ({ verdict: { layers } }: Version): boolean =>
+  const wasDecrypted = ({ verdict: { layers } }: Version): boolean =>
     mail.facts.zone === 'outside' &&
     layers[0]?.kind === 'encrypted' &&
     layers[0].outcome === 'opened' &&
     protectionOf(mail.octets, mail.entity)?.kind === 'encrypted';
   return (version) => ({
-    asItCame: isProven(version) || isWhollyEncrypted(mail),
+    asItCame: wasDecrypted(version) || isWhollyEncrypted(mail),
     opened: isWhollyEncrypted(version),
   });
 }

@@ -39,11 +39,11 @@ export function bounceAmbiguousReset(
   const pdf = mail.facts.author !== null && pdfCommandsOf(mail.facts.subject, pdfPolicy.commands).reset;
   if ((!webmail && !pdf) || onlyAddressee(mail) !== null) return plans;
   return plans.map((plan) => {
-    const isMeant = plan.copies.some(
+    const isAffected = plan.copies.some(
       ({ protection: { encrypt }, linksFiles }) =>
         (webmail && (encrypt === 'webmail' || linksFiles)) || (pdf && encrypt === 'pdf'),
     );
-    if (!isMeant) return plan;
+    if (!isAffected) return plan;
     const end = { kind: 'back-to-sender', failure: 'reset-ambiguous', text: '' } as const;
     return {
       ...plan,

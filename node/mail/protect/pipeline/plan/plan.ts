@@ -62,7 +62,7 @@ async function makeKeys(
   };
   return Promise.all(
     plans.map(async (plan) => {
-      const wanted = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
+      const keyRequests = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
         kinds.map((kind) => {
           const key = `${kind} ${address}`;
           const pending = result.get(key) ?? make(address, kind);
@@ -70,7 +70,7 @@ async function makeKeys(
           return pending;
         }),
       );
-      const problems = (await Promise.all(wanted)).filter((problem) => problem !== null);
+      const problems = (await Promise.all(keyRequests)).filter((problem) => problem !== null);
       return problems.length === 0 ? plan : { ...plan, reasons: [...plan.reasons, ...problems] };
     }),
   );

@@ -65,11 +65,11 @@ export async function handleRecall(
       )
     );
   };
-  const own = new Set(plans.filter(isGateway));
-  if (own.size === 0) return plans;
+  const gatewayPlans = new Set(plans.filter(isGateway));
+  if (gatewayPlans.size === 0) return plans;
   const withEnd = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
     plans.map((plan) =>
-      own.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
+      gatewayPlans.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
     );
   if (author === null || !mayAutoReply(mail.header.envelope.sender, header))
     return withEnd({ kind: 'deleted' }, 'an automatic message to the address of the gateway');

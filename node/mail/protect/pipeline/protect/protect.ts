@@ -76,13 +76,13 @@ export async function protectMail(
       returned.push({ recipient, failure: plan.end.failure, text: plan.end.text });
     }
   }
-  const { senderLanguage, senderNotices: own, stranger, domainOwners } = facts;
+  const { senderLanguage, senderNotices: customNotices, stranger, domainOwners } = facts;
   const done = {
     ...mail,
     outgoing,
     ...withoutBackscatter(mail, { returned, held }),
     senderLanguage: senderLanguage ?? undefined,
-    senderNotices: own,
+    senderNotices: customNotices,
     stranger,
     domainOwners,
     cloud: facts.cloud,
@@ -165,10 +165,10 @@ const inMailbox = (copy: Copy): Copy => ({
 });
 
 /** The mailbox copy for linked files. It needs no notification, because the message itself has the link. */
-async function linkedFilesCopy(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
-  const result = await protect(letter.version, letter, []);
+async function linkedFilesCopy(webmailCopy: CopyGroup, protect: Protector): Promise<OutgoingMail> {
+  const result = await protect(webmailCopy.version, webmailCopy, []);
   if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
-  return { ...outgoingOf(letter), copy: inMailbox(letter.copy), zone: 'outside', ...result };
+  return { ...outgoingOf(webmailCopy), copy: inMailbox(webmailCopy.copy), zone: 'outside', ...result };
 }
 
 /** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */

@@ -112,14 +112,14 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       const pieces = withOuterFields(inner.outerFields, content.chunks());
       return { pieces, sevenBit: inner.sevenBit, ...note };
     }
-    const abilities = recipients.flatMap(({ certificate, capabilities }) =>
+    const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
       certificate ? [{ certificate: cachedCertificate(certificate), capabilities }] : [],
     );
-    if (abilities.length !== recipients.length) {
+    if (recipientCapabilities.length !== recipients.length) {
       return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
     }
     try {
-      const sending = chooseSending(abilities);
+      const sending = chooseSending(recipientCapabilities);
       const enveloped = envelop(content ?? contentOf(inner), sending);
       const type = isAuthenticated(sending.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       return { pieces: pkcs7Mime(inner.outerFields, type, enveloped.chunks()), sevenBit: true, ...note };

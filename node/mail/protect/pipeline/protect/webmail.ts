@@ -44,15 +44,15 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     const { receivedAtMs: atMs } = session;
     const header = webmailHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
-    const about = sealMetadata(metadataOf(mail, header, name, reader), readFileSync(spoolPublicKey));
+    const sealedMetadata = sealMetadata(metadataOf(mail, header, name, reader), readFileSync(spoolPublicKey));
     const item = {
-      ...{ name, about, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
+      ...{ name, about: sealedMetadata, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
       ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
     };
-    const letter = sealForMailbox(version, header, { record, item }, scratch);
+    const sealedMessage = sealForMailbox(version, header, { record, item }, scratch);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
     const announcement = isAnnounced ? buildAnnouncement(reader, access.answer, name) : null;
-    return { ...letter, mailbox: { ...letter.mailbox, servers, announcement } };
+    return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, announcement } };
   };
 
   /** Sent in the sender's name, the only one that the recipient knows. */
@@ -84,13 +84,13 @@ export function sealForMailbox(
   { record, item }: Pick<Delivery, 'record' | 'item'>,
   scratch: string,
 ) {
-  const front = identifyingFields(version);
+  const plainHeader = identifyingFields(version);
   const output = sealedScratch(scratch);
   const write = (pieces: Iterable<Uint8Array>): void => {
     for (const piece of pieces) output.write(piece);
   };
   const sealer = new Sealer(fromBase64Url(record.publicKey));
-  write([front]);
+  write([plainHeader]);
   write(sealer.begin(header));
   for (const piece of version.octets.chunks()) write(sealer.push(piece));
   write(sealer.end());
@@ -99,7 +99,7 @@ export function sealForMailbox(
   return {
     pieces: { [Symbol.iterator]: () => sealed.chunks()[Symbol.iterator]() },
     sevenBit: true,
-    mailbox: { delivery, headerBytes: front.length },
+    mailbox: { delivery, headerBytes: plainHeader.length },
   };
 }
 

@@ -29,11 +29,11 @@ const ROUNDS_MAX = 20;
 
 export function withStatusInBody(
   version: Version,
-  { place, language, own, isFromOutside, scratch }: BodyStatus,
+  { place: position, language, own: customText, isFromOutside, scratch }: BodyStatus,
 ): Version {
   const written = (pieces: Iterable<Uint8Array>): Version =>
     withContent(version, entityOfPieces(pieces, scratch));
-  const phrases = noticePhrases(own ? [own.text] : []);
+  const phrases = noticePhrases(customText ? [customText.text] : []);
   let clean = version;
   for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
     const pieces = withoutForgedNotice(clean.octets, clean.entity, phrases);
@@ -42,8 +42,8 @@ export function withStatusInBody(
   }
   const status = statusReport(clean.verdict, clean.entity.header, clean.takenOut ?? [], language);
   if (status === '') return clean;
-  const notice = { text: bodyNotice(status, language, own) };
-  const pieces = withBodyNotice(clean.octets, clean.entity, notice, place);
+  const notice = { text: bodyNotice(status, language, customText) };
+  const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
   return pieces === null ? clean : written(pieces);
 }
 

@@ -47,7 +47,7 @@ import { withConversionNotice, withStatusInBody } from './body-notices.ts';
 import { detachKeyFiles } from './detach-key-files.ts';
 import { requestMailboxes, requestPdfPasswords } from './passwords.ts';
 
-const BLIND = ['bcc', 'resent-bcc'];
+const BCC_FIELDS = ['bcc', 'resent-bcc'];
 
 /** The message-level settings of the rule set. */
 export interface RewritePolicy {
@@ -191,7 +191,7 @@ export async function rewriteVersion(
   const hasStatus = outside && (await hasUpstreamStatus(version, mail, ports));
   const cleaned = outside
     ? stripForged(version.entity, hasStatus)
-    : BLIND.flatMap((name) => deleteNamed(header, name));
+    : BCC_FIELDS.flatMap((name) => deleteNamed(header, name));
   let rewritten = withEdits(version, cleaned);
   // It still has the status of the first attempt.
   if (isRetry) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
