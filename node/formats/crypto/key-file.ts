@@ -22,27 +22,33 @@ export interface KeyBlock {
   readonly isWhole: boolean;
 }
 
-const AROUND_LINE = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
+const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
 /** Word processors turn two hyphens into a dash, and users miss the first or last one when copying. */
-const MARK = /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
+const BOUNDARY_LINE =
+  /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
 
 function keyBlocks(octets: Uint8Array): KeyBlock[] {
   const text = textOf(octets)
     .split(/\r\n?|[\n\u2028\u2029]/)
-    .map((line) => line.replace(AROUND_LINE, ''))
+    .map((line) => line.replace(LINE_DECORATION, ''))
     .join('\n');
   const blocks: KeyBlock[] = [];
-  let open: { label: string; from: number } | null = null;
+  let currentBlock: { label: string; from: number } | null = null;
   const add = (label: string, body: string, isWhole: boolean): void => {
     const lines = [`-----BEGIN ${label}-----`, body.replace(/^\n|\n$/g, ''), `-----END ${label}-----`, ''];
     blocks.push({ label, text: lines.join('\n'), isWhole });
   };
-  for (const mark of text.matchAll(MARK)) {
-    const [whole, word, label = ''] = mark;
-    if (open) add(open.label, text.slice(open.from, mark.index), word === 'END' && label === open.label);
-    open = word === 'BEGIN' ? { label, from: mark.index + whole.length } : null;
+  for (const boundary of text.matchAll(BOUNDARY_LINE)) {
+    const [whole, keyword, label = ''] = boundary;
+    if (currentBlock)
+      add(
+        currentBlock.label,
+        text.slice(currentBlock.from, boundary.index),
+        keyword === 'END' && label === currentBlock.label,
+      );
+    currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + whole.length } : null;
   }
-  if (open) add(open.label, text.slice(open.from), false);
+  if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), false);
   return blocks;
 }
 
@@ -54,21 +60,21 @@ function textOf(octets: Uint8Array): string {
 }
 
 /** An unsupported key store, recognised by its magic bytes, and how to export keys from it. */
-interface ForeignStore {
+interface UnsupportedKeyStore {
   readonly name: string;
   readonly begins: Buffer;
   readonly at: number;
   readonly reason: string;
 }
 
-const store = (name: string, begins: string | Buffer, reason: string, at = 0): ForeignStore => {
+const store = (name: string, begins: string | Buffer, reason: string, at = 0): UnsupportedKeyStore => {
   return { name, begins: Buffer.from(begins), at, reason };
 };
 
 const TO_PKCS12 =
   'convert it to PKCS#12: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
 
-const STORES: readonly ForeignStore[] = [
+const UNSUPPORTED_STORES: readonly UnsupportedKeyStore[] = [
   store('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
   store('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
   store('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
@@ -89,8 +95,11 @@ export type KeyFilePart =
 
 /** Returns an empty list if the file has no keys or certificates. */
 export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
-  const foreign = STORES.find(({ begins, at }) => begins.equals(octets.subarray(at, at + begins.length)));
-  if (foreign) return [{ kind: 'unreadable', name: foreign.name, reason: foreign.reason }];
+  const unsupportedStore = UNSUPPORTED_STORES.find(({ begins, at }) =>
+    begins.equals(octets.subarray(at, at + begins.length)),
+  );
+  if (unsupportedStore)
+    return [{ kind: 'unreadable', name: unsupportedStore.name, reason: unsupportedStore.reason }];
   const blocks = keyBlocks(octets);
   if (blocks.length > 0) return blocks.flatMap(partOfBlock);
   const binary = partsOfBinary(octets);

@@ -38,28 +38,28 @@ function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer
 export async function lockWithPassword(
   password: string,
   secret: Uint8Array,
-  isMade: boolean,
+  isGenerated: boolean,
 ): Promise<PasswordLock> {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
-  const key = await keyOf(password, salt, { ...COSTS, isMade });
+  const key = await keyOf(password, salt, { ...COSTS, isMade: isGenerated });
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
-  const box = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
+  const encrypted = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
   key.fill(0);
-  return { v: 1, salt: toBase64Url(salt), ...COSTS, box: toBase64Url(box), isMade };
+  return { v: 1, salt: toBase64Url(salt), ...COSTS, box: toBase64Url(encrypted), isMade: isGenerated };
 }
 
 /** Returns null for a wrong password. */
 export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
   const key = await keyOf(password, fromBase64Url(lock.salt), lock);
-  const box = fromBase64Url(lock.box);
-  const tagAt = box.length - TAG_BYTES;
+  const encrypted = fromBase64Url(lock.box);
+  const tagAt = encrypted.length - TAG_BYTES;
   try {
-    const decipher = createDecipheriv('aes-256-gcm', key, box.subarray(0, NONCE_BYTES), {
+    const decipher = createDecipheriv('aes-256-gcm', key, encrypted.subarray(0, NONCE_BYTES), {
       authTagLength: TAG_BYTES,
     });
-    decipher.setAuthTag(box.subarray(tagAt));
-    return Buffer.concat([decipher.update(box.subarray(NONCE_BYTES, tagAt)), decipher.final()]);
+    decipher.setAuthTag(encrypted.subarray(tagAt));
+    return Buffer.concat([decipher.update(encrypted.subarray(NONCE_BYTES, tagAt)), decipher.final()]);
   } catch {
     return null;
   } finally {

@@ -18,7 +18,7 @@ import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificat
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { keyObjectOf, signatureValue } from '#node/pki/keys/process/openpgp-key-object.ts';
 import { makeOpenPgpKey, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
-import { openPackets } from '#node/pki/keys/process/openpgp-packet.ts';
+import { unlockedPackets } from '#node/pki/keys/process/openpgp-packet.ts';
 import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
 import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -139,7 +139,7 @@ export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
     decapsulate: async ({ ciphertext }) => decapsulateWith(opened, ciphertext),
     openPgpSessionKey: async ({ pkesk }) => sessionKeyOf(openPgp.key, pkesk),
     async openPgpSign(request) {
-      const packet = openPackets(openPgp.key).find((p) => p.getFingerprint() === request.fingerprint);
+      const packet = unlockedPackets(openPgp.key).find((p) => p.getFingerprint() === request.fingerprint);
       const signer = packet && keyObjectOf(packet);
       if (!signer) throw new Error('the partner has no such key');
       return signatureValue(packet.algorithm, signer, request);

@@ -15,7 +15,7 @@ import { dateText } from '#domain/formats/mime/date-text.ts';
 import { structuredField, textField } from '#domain/formats/mime/header.ts';
 import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { chooseScheme, chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
@@ -104,7 +104,7 @@ async function replySmime(
     boundary: newBoundary(),
   };
   const signed = gather(multipartSigned(NO_FIELDS, parameters, [content], pkcs7SignaturePart([signature])));
-  const sending = chooseSending([{ certificate: recipient, capabilities: null }]);
+  const sending = chooseEncryptionAlgorithms([{ certificate: recipient, capabilities: null }]);
   const enveloped = envelop({ sizeBytes: signed.length, chunks: () => [signed] }, sending);
   return gather(pkcs7Mime(outer, 'enveloped-data', enveloped.chunks()));
 }

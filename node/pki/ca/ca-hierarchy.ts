@@ -6,49 +6,24 @@
  * CA for both (S/MIME BR §7.1.2.2 g). With both in place, daily operation does not need the root's private key.
  */
 
-import type { NewEvent } from '#consensus/event-log.ts';
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import {
-  type AuthorityFacts,
-  type AuthorityPurpose,
-  authorityDecider,
-  authorityStream,
-  ROOT_AUTHORITY_ID,
-} from '#domain/pki/certificates/authority.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import {
-  ISSUING_STREAM,
-  type IssuingAuthorities,
-  issuingDecider,
-  nextAuthorityNumber,
-} from '#domain/pki/certificates/issuing.ts';
-import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { ISSUING_STREAM, issuingDecider, nextAuthorityNumber, type IssuingAuthorities } from '#domain/pki/certificates/issuing.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { ROOT_AUTHORITY_ID, authorityDecider, authorityStream, type AuthorityFacts, type AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { appendWithRetry, errorCode, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
-import { issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-authority.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import {
-  appendWithRetry,
-  type CommandMeta,
-  errorCode,
-  metaForStep,
-  toNewEvent,
-} from '#node/storage/ledger/execute.ts';
-import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
-import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { authoritySigner, caCertificateUrl, crlUrlOf, readAuthority, readIssuingCas, type OwnAuthority } from './own-authority.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { generateKey, joinDrafts } from './generate-key.ts';
-import {
-  authoritySigner,
-  caCertificateUrl,
-  crlUrlOf,
-  type OwnAuthority,
-  readAuthority,
-  readIssuing,
-} from './own-authority.ts';
+import { issueRoot, issueSubordinate, type AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type CaPorts, type CaSettings } from './ca-ports.ts';
+import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { type NewEvent } from '#consensus/event-log.ts';
+import { type Signer } from '#node/formats/crypto/key-operations/port.ts';
+import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.
@@ -64,11 +39,11 @@ export async function ensureAuthority(
   const found = await readAuthority(ports);
   if (found) return found;
   const root = await makeRoot(ports, settings, meta);
-  const { state } = await readIssuing(ports);
+  const { state } = await readIssuingCas(ports);
   const purposes = maxReadableFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
   const all = [
     root,
-    ...(await Promise.all(purposes.map((p) => subordinate(ports, settings, root, p, state, meta)))),
+    ...(await Promise.all(purposes.map((p) => makeSubordinateCa(ports, settings, root, p, state, meta)))),
   ];
   try {
     await appendWithRetry(ports.ledger, joinDrafts(all), {
@@ -87,26 +62,28 @@ export async function ensureAuthority(
  * Creates a new issuing CA under the root. Its predecessor keeps issuing CRLs. Rejects with LogError
  * `version-conflict`, recording nothing, if another gateway creates one concurrently.
  */
-export async function createIssuing(
+export async function createIssuingCa(
   ports: CaPorts,
   settings: CaSettings,
   purpose: AuthorityPurpose,
   meta: CommandMeta,
 ): Promise<readonly string[]> {
   const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
-  const { state, version } = await readIssuing(ports);
+  const { state, version } = await readIssuingCas(ports);
   const parent = { ...root, sign: authoritySigner(ports, root) };
   // Also create the other intermediate CA if it is missing, so that the root no longer has to issue.
   const missing = (['people', 'servers'] as const).filter(
     (item) => item === purpose || state[item] === ROOT_AUTHORITY_ID,
   );
-  const created = await Promise.all(missing.map((p) => subordinate(ports, settings, parent, p, state, meta)));
+  const created = await Promise.all(
+    missing.map((p) => makeSubordinateCa(ports, settings, parent, p, state, meta)),
+  );
   await appendWithRetry(ports.ledger, joinDrafts(created), { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
 }
 
 /** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
-export function nameBelow({ subject }: X509Certificate, suffix: string): AuthorityName {
+export function subordinateName({ subject }: X509Certificate, suffix: string): AuthorityName {
   const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
   const maxLength = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
   return {
@@ -126,7 +103,7 @@ export interface NewAuthority {
   readonly certificate: X509Certificate;
   readonly sign: Signer;
   /** The events, numbered from `from` within the request's batch. */
-  drafts(from: number): NewEvent[];
+  drafts(firstIndex: number): NewEvent[];
 }
 
 export async function makeRoot(
@@ -146,16 +123,16 @@ export async function makeRoot(
     facts,
     certificate,
     sign,
-    drafts: (from) => [
-      created(facts, meta, from),
-      key.draft(from + 1),
-      toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, from + 2),
+    drafts: (firstIndex) => [
+      created(facts, meta, firstIndex),
+      key.draft(firstIndex + 1),
+      toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, firstIndex + 2),
     ],
   };
 }
 
 /** The new CA starts issuing as soon as its events are recorded. */
-export async function subordinate(
+export async function makeSubordinateCa(
   ports: CaPorts,
   settings: CaSettings,
   parent: Omit<NewAuthority, 'drafts'>,
@@ -166,7 +143,7 @@ export async function subordinate(
   const number = nextAuthorityNumber(issuing, purpose);
   const authorityId = `${purpose}-${number}`;
   const algorithm = purpose === 'people' ? settings.issuingKey : settings.serversKey;
-  const name = nameBelow(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
+  const name = subordinateName(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
   const { keyId, publicKey, sign, draft } = await makeKey(ports, authorityId, algorithm, meta);
   const { crlUrl } = parent.facts;
   const certificate = await issueSubordinate(
@@ -182,8 +159,8 @@ export async function subordinate(
     },
     parent.sign,
   );
-  const own = { authorityId, purpose, keyId, crlUrl: crlUrlOf(crlUrl, authorityId) };
-  const facts = { ...own, ...anchorFacts(certificate) };
+  const identity = { authorityId, purpose, keyId, crlUrl: crlUrlOf(crlUrl, authorityId) };
+  const facts = { ...identity, ...anchorFacts(certificate) };
   const issued = {
     type: 'CertificateIssued',
     authorityId: parent.facts.authorityId,
@@ -195,11 +172,11 @@ export async function subordinate(
     facts,
     certificate,
     sign,
-    drafts: (from) => [
-      created(facts, meta, from),
-      draft(from + 1),
-      toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, from + 2),
-      toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, from + 3),
+    drafts: (firstIndex) => [
+      created(facts, meta, firstIndex),
+      draft(firstIndex + 1),
+      toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, firstIndex + 2),
+      toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, firstIndex + 3),
     ],
   };
 }

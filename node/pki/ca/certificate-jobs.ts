@@ -28,14 +28,14 @@ export interface CertificateJobOptions {
 
 /** Returns a function that stops the jobs and resolves once they have finished. */
 export function startCertificateJobs(options: CertificateJobOptions): () => Promise<void> {
-  const { ports, authority, models, node, nowMs, leads, log } = options;
+  const { ports, authority, models, node, nowMs, leads: isLeader, log } = options;
   const stopped = new AbortController();
   const { signal } = stopped;
   const wait = (ms: number): Promise<void> => sleep(ms, undefined, { signal }).catch(() => {});
   const step = reissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
 
   async function renew(): Promise<void> {
-    if (!(await leads('crl'))) return; // Another gateway does it.
+    if (!(await isLeader('crl'))) return; // Another gateway does it.
     const meta: CommandMeta = {
       requestId: randomUUID(),
       actor: `node/${node}`,
@@ -53,7 +53,7 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
   }
 
   async function reissue(): Promise<void> {
-    while (!signal.aborted && (await leads('crl')) && (await step()));
+    while (!signal.aborted && (await isLeader('crl')) && (await step()));
   }
 
   const repeat = async (job: () => Promise<void>, everyMs: number, failureMessage: string): Promise<void> => {

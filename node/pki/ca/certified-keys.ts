@@ -92,8 +92,10 @@ export function currentSmimeKeys(
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
   const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
   const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
-  const others = all.filter(hasPostQuantumKey);
-  const postQuantum = [best(others, 'encrypt'), best(others, 'sign')].filter((item) => item !== undefined);
+  const postQuantumKeys = all.filter(hasPostQuantumKey);
+  const postQuantum = [best(postQuantumKeys, 'encrypt'), best(postQuantumKeys, 'sign')].filter(
+    (item) => item !== undefined,
+  );
   return {
     signature: certifiedKey(signature),
     encryption: certifiedKey(encryption),

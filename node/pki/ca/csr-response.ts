@@ -1,20 +1,20 @@
 /** Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain. */
-import type { NewEvent } from '#consensus/event-log.ts';
-import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { type CommandMeta, toNewEvent } from '#node/storage/ledger/execute.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { type Base64Url } from '#domain/kernel/canonical-json.ts';
+import { type LedgerPort } from '#node/storage/ledger/port.ts';
+import { type NewEvent } from '#consensus/event-log.ts';
+import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
 /** `request` is PKCS#10 DER, which contains the SubjectPublicKeyInfo verbatim. */
 export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boolean =>
   Buffer.from(request, 'base64url').includes(Buffer.from(spki));
 
 /** The issuers up to a root, as far as `others` contains them. */
-export function issuerChain(own: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
+export function issuerChain(leaf: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let last = own; !last.isSelfIssued && chain.length < others.length; ) {
+  for (let last = leaf; !last.isSelfIssued && chain.length < others.length; ) {
     const issuer = others.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
     if (!issuer) break;
     chain.push(issuer);
@@ -27,13 +27,17 @@ export function issuerChain(own: X509Certificate, others: readonly X509Certifica
 export async function addImportDrafts(
   ledger: Pick<LedgerPort, 'readStream'>,
   drafts: NewEvent[],
-  { own, above, keyId }: { own: X509Certificate; above: readonly X509Certificate[]; keyId: string },
+  {
+    own: leaf,
+    above: issuers,
+    keyId,
+  }: { own: X509Certificate; above: readonly X509Certificate[]; keyId: string },
   meta: CommandMeta,
 ): Promise<void> {
-  for (const certificate of [own, ...above]) {
+  for (const certificate of [leaf, ...issuers]) {
     const stream = certificateStream(certificate.sha256);
     if ((await ledger.readStream(stream)).length > 0) continue;
-    const facts = factsOfCertificate(certificate, certificate === own ? keyId : null);
+    const facts = factsOfCertificate(certificate, certificate === leaf ? keyId : null);
     // The operator who chose the CA vouches for what it issues.
     const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
     drafts.push(toNewEvent(certificateDecider, stream, imported, meta, drafts.length));

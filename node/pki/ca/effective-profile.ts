@@ -13,7 +13,7 @@ import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { readKeyResidence } from './generate-key.ts';
+import { readKeyStoragePolicy } from './generate-key.ts';
 
 const ALGORITHMS: Readonly<Record<PersonKey, KeyAlgorithm>> = {
   'rsa-2048': { type: 'rsa', bits: 2048 },
@@ -48,16 +48,16 @@ export async function profileFor(
 ): Promise<EffectiveProfile> {
   const profile = await profileOf(ports, domain);
   // If only signing keys or only decryption keys are kept in the HSM, they must be separate keys.
-  const needsTwo = separatesKeys(await readKeyResidence(ports));
+  const needsSeparateKeys = separatesKeys(await readKeyStoragePolicy(ports));
   if (profile) {
-    const certificates = needsTwo ? 'two' : profile.certificates;
+    const certificates = needsSeparateKeys ? 'two' : profile.certificates;
     const postQuantum = postQuantumOf(profile);
     return { ...profile, certificates, algorithm: ALGORITHMS[profile.key], postQuantum };
   }
   return {
     validityDays: VALIDITY_DAYS,
     algorithm: settings.personKey,
-    certificates: needsTwo ? 'two' : certificatesPerPerson,
+    certificates: needsSeparateKeys ? 'two' : certificatesPerPerson,
     organization: null,
     postQuantum: [],
   };

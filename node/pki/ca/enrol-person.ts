@@ -5,40 +5,24 @@
  * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
  */
 
-import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream, type Instant } from '#domain/kernel/decider.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
-import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import {
-  type CertifiedKey,
-  keysOf,
-  type Person,
-  type PersonCommand,
-  type PersonEvent,
-  type PersonRefusal,
-  personDecider,
-  personStream,
-  type SmimeKeys,
-} from '#domain/users/person.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import {
-  type CommandMeta,
-  loadState,
-  metaForStep,
-  toNewEvent,
-  tryAppend,
-} from '#node/storage/ledger/execute.ts';
-import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type EffectiveProfile, profileFor } from './effective-profile.ts';
-import { generateKey, joinDrafts } from './generate-key.ts';
 import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
 import { authoritySigner, issuerUrls, type OwnAuthority } from './own-authority.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { generateKey, joinDrafts } from './generate-key.ts';
+import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
+import { keysOf, personDecider, personStream, type CertifiedKey, type Person, type PersonCommand, type PersonEvent, type PersonRefusal, type SmimeKeys } from '#domain/users/person.ts';
+import { loadState, metaForStep, toNewEvent, tryAppend, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { profileFor, type EffectiveProfile } from './effective-profile.ts';
+import { type CaPorts, type CaSettings } from './ca-ports.ts';
+import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { type NewEvent } from '#consensus/event-log.ts';
 
 export interface EnrolRequest {
   /** Canonical. It is converted to lower case. */
@@ -79,9 +63,9 @@ export async function enrolPerson(
     const { person, version } = await readPerson(ports, address);
     const smime = person.status === 'enrolled' ? person.smime : null;
     const isUsable = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
-    const present = isUsable ? smime : null;
-    if (present && (await hasPostQuantum(ports, present, profile.postQuantum.length, meta.atMs))) {
-      return { kind: 'done', smime: present };
+    const validKeys = isUsable ? smime : null;
+    if (validKeys && (await hasPostQuantum(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
+      return { kind: 'done', smime: validKeys };
     }
     const enrolled = personDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
@@ -91,12 +75,12 @@ export async function enrolPerson(
     const { ocspUrl } = settings;
     created ??= await certifyPerson(
       ports,
-      { authority, profile, ocspUrl, address, keys, present },
+      { authority, profile, ocspUrl, address, keys, present: validKeys },
       batchMeta,
     );
     const drafts = await draftsFor(ports, created, person, enrolled.events, address, batchMeta);
     if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
-      if (present) created = null; // The keys that these were meant to supplement may have changed.
+      if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
       continue;
     }
     // Read again: the same request on another gateway may have recorded its own keys under the same ids.
@@ -125,7 +109,7 @@ async function draftsFor(
   const old = person.status === 'enrolled' && person.smime;
   const oldKeys = new Set(old ? keysOf(old).map(({ keyId }) => keyId) : []);
   for (const { keyId } of keysOf(created.smime)) oldKeys.delete(keyId);
-  for (const keyId of oldKeys) drafts.push(...(await retirement(ports, keyId, meta, drafts.length)));
+  for (const keyId of oldKeys) drafts.push(...(await retireKey(ports, keyId, meta, drafts.length)));
   return drafts;
 }
 
@@ -133,7 +117,7 @@ async function draftsFor(
  * Retires a replaced key, which is kept to decrypt old mail. An imported key is not retired: it serves as long as its
  * certificate does.
  */
-async function retirement(
+async function retireKey(
   ports: CaPorts,
   keyId: string,
   meta: CommandMeta,
@@ -153,7 +137,7 @@ async function retirement(
 export interface CertifiedPerson {
   readonly smime: SmimeKeys;
   /** The events, numbered from the given index. */
-  drafts(from: number): NewEvent[];
+  drafts(firstIndex: number): NewEvent[];
 }
 
 export interface PersonToCertify {
@@ -180,23 +164,23 @@ async function certifyPerson(
   person: PersonToCertify,
   meta: CommandMeta,
 ): Promise<CertifiedPerson> {
-  const { present, profile } = person;
+  const { present: validKeys, profile } = person;
   const make = (requested: readonly ToCertify[]) =>
     Promise.all(requested.map((item) => certify(ports, person, item, meta)));
-  const classical = await make(present ? [] : classicalOf(person));
-  const others = await make(
+  const classical = await make(validKeys ? [] : classicalOf(person));
+  const postQuantumKeys = await make(
     profile.postQuantum.map((algorithm) => ({
       usage: algorithm.type.startsWith('ml-kem') ? 'encrypt' : 'sign',
       algorithm,
     })),
   );
-  const { postQuantum: _, ...smime } = present ?? smimeKeysOf(classical);
+  const { postQuantum: _, ...smime } = validKeys ?? smimeKeysOf(classical);
   return {
     smime: {
       ...smime,
-      ...(others.length > 0 && { postQuantum: others.map(({ certified }) => certified) }),
+      ...(postQuantumKeys.length > 0 && { postQuantum: postQuantumKeys.map(({ certified }) => certified) }),
     },
-    drafts: (from) => joinDrafts([...classical, ...others], from),
+    drafts: (firstIndex) => joinDrafts([...classical, ...postQuantumKeys], firstIndex),
   };
 }
 
@@ -226,7 +210,7 @@ function smimeKeysOf(created: readonly Certified[]): SmimeKeys {
 interface Certified {
   readonly certified: CertifiedKey;
   readonly notAfterMs: number;
-  drafts(from: number): NewEvent[];
+  drafts(firstIndex: number): NewEvent[];
 }
 
 async function certify(
@@ -261,9 +245,9 @@ async function certify(
   return {
     certified: { keyId: key.keyId, certificate: certificate.sha256 },
     notAfterMs: certificate.notAfterMs,
-    drafts(from) {
-      const created = 'draft' in key ? [key.draft(from)] : [];
-      return [...created, toNewEvent(certificateDecider, stream, issued, meta, from + created.length)];
+    drafts(firstIndex) {
+      const created = 'draft' in key ? [key.draft(firstIndex)] : [];
+      return [...created, toNewEvent(certificateDecider, stream, issued, meta, firstIndex + created.length)];
     },
   };
 }

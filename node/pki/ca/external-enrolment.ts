@@ -5,39 +5,25 @@
  * Every outcome is recorded in the log, so that any gateway can continue.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
+import { CONNECTORS } from './connectors/connectors.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { appendWithRetry, execute, loadState, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import {
-  certificateOf,
-  type ExternalRequest,
-  type ExternalRequestCommand,
-  externalRequestDecider,
-  externalRequestStream,
-  requestForIssuer,
-} from '#domain/pki/certificates/external-request.ts';
-import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import { certificateOf, externalRequestDecider, externalRequestStream, requestForIssuer, type ExternalRequest, type ExternalRequestCommand } from '#domain/pki/certificates/external-request.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { fromBase64Url, toBase64Url, type Base64Url } from '#domain/kernel/canonical-json.ts';
+import { makePersonRequest } from './person-csr.ts';
+import { personDecider, personStream, type PersonRefusal } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import {
-  appendWithRetry,
-  type CommandMeta,
-  execute,
-  loadState,
-  metaForStep,
-  toNewEvent,
-} from '#node/storage/ledger/execute.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { type CaPorts, type CaSettings } from './ca-ports.ts';
+import { type ConnectorPorts } from './connectors/connector.ts';
+import { type ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { type ReadModels } from '#projections/read-models.ts';
 import { updatedSmimeKeys } from './certified-keys.ts';
-import type { ConnectorPorts } from './connectors/connector.ts';
-import { CONNECTORS } from './connectors/connectors.ts';
-import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
-import { makePersonRequest } from './person-csr.ts';
 
 export interface IssuerPorts extends ConnectorPorts, CaPorts {
   readonly keys: CaPorts['keys'] & ConnectorPorts['keys'];
@@ -63,11 +49,11 @@ export type EnrolmentResult =
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'not-possible'; readonly refusal: PersonRefusal | 'not-our-domain' };
 
-type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
+type PendingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 
 const BACKOFF_MIN_MS = 60_000;
 const BACKOFF_MAX_MS = 3_600_000; // Recovers within an hour of the issuer.
-const LATER_MAX_MS = DAY_MS;
+const POLL_BACKOFF_MAX_MS = DAY_MS;
 const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
 
 export async function requestFromIssuer(
@@ -85,11 +71,13 @@ export async function requestFromIssuer(
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
   }
-  const waiting =
-    state.status === 'waiting' ? state : await begin(ports, settings, issuer, { ...person, address }, meta);
-  if ('refusal' in waiting) return { kind: 'not-possible', refusal: waiting.refusal };
+  const pending =
+    state.status === 'waiting'
+      ? state
+      : await createRequest(ports, settings, issuer, { ...person, address }, meta);
+  if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
 
-  const { request, renews, resume } = waiting;
+  const { request, renews, resume } = pending;
   const response = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
     address,
     request: fromBase64Url(request),
@@ -109,7 +97,7 @@ export async function requestFromIssuer(
     case 'failed':
     case 'later': {
       const why = response.kind === 'failed' ? response.why : '';
-      const since = response.kind === 'later' ? (response.sinceMs ?? waiting.since) : waiting.since;
+      const since = response.kind === 'later' ? (response.sinceMs ?? pending.since) : pending.since;
       const askAt = nextAttemptAt(since, response.askAtMs ?? null, at);
       const next = response.kind === 'later' ? response.resume : resume;
       await submit({ type: 'PutOffExternalRequest', askAt, why, resume: next, instead: resume, at });
@@ -118,7 +106,7 @@ export async function requestFromIssuer(
     case 'issued': {
       const issued = readIssued(response.certificates, request, address, at);
       if (issued.kind === 'useless') return refused(issued.why);
-      await recordIssued(ports, issued, { address, keyId: waiting.keyId }, { ...meta, atMs: at });
+      await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
       await activateCertificate(ports, address, { ...meta, atMs: at });
       const { sha256, notAfterMs } = issued.own;
       return { kind: 'issued', certificate: sha256, notAfterMs };
@@ -130,18 +118,18 @@ export async function requestFromIssuer(
 function nextAttemptAt(since: number, askAtMs: number | null, at: number): number {
   const backoffMs = (at - since) / 4;
   if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, backoffMs)));
-  const askAt = Math.max(askAtMs, at + Math.min(LATER_MAX_MS, backoffMs));
+  const askAt = Math.max(askAtMs, at + Math.min(POLL_BACKOFF_MAX_MS, backoffMs));
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
 /** Records the request before sending it, because the certificate is useless if the key is lost. */
-async function begin(
+async function createRequest(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
   person: EnrolmentSubject,
   meta: CommandMeta,
-): Promise<Waiting | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
+): Promise<PendingRequest | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
   const { address, name, keepsRefusedKey } = person;
   const { url } = issuer;
   const stream = externalRequestStream(address);
@@ -149,21 +137,21 @@ async function begin(
   const before = foldStream(externalRequestDecider, stored);
   const state = requestForIssuer(before, url);
   const drafts = [];
-  let sent: { readonly keyId: string; readonly request: string };
-  if (state.status === 'refused' && keepsRefusedKey) sent = { keyId: state.keyId, request: state.request };
+  let csr: { readonly keyId: string; readonly request: string };
+  if (state.status === 'refused' && keepsRefusedKey) csr = { keyId: state.keyId, request: state.request };
   else {
     const old = await renewable(ports, certificateOf(state), address);
     const algorithm = (await CONNECTORS[issuer.protocol].wantedKey?.(ports, issuer)) ?? undefined;
     const expected = { address, name, subject: old?.subject.der, algorithm };
     const created = await makePersonRequest(ports, settings, expected, meta);
     if (created.kind === 'refused') return created;
-    sent = { keyId: created.key.keyId, request: toBase64Url(created.request) };
+    csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
     drafts.push(created.key.draft(1));
   }
-  const requested = { type: 'ExternallyRequested', ...sent, issuer: url, at: meta.atMs } as const;
+  const requested = { type: 'ExternallyRequested', ...csr, issuer: url, at: meta.atMs } as const;
   drafts.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
   await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
-  return externalRequestDecider.evolve(before, requested) as Waiting;
+  return externalRequestDecider.evolve(before, requested) as PendingRequest;
 }
 
 /**
@@ -222,7 +210,7 @@ function readIssued(
 /** Records the completed request and the certificate atomically. */
 async function recordIssued(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { own, above }: Issued,
+  { own, above: issuers }: Issued,
   { address, keyId }: { readonly address: string; readonly keyId: string },
   requestMeta: CommandMeta,
 ): Promise<void> {
@@ -233,6 +221,6 @@ async function recordIssued(
   const { sha256: certificate, notAfterMs: notAfter } = own;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
   const drafts = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportDrafts(ledger, drafts, { own, above, keyId }, meta);
+  await addImportDrafts(ledger, drafts, { own, above: issuers, keyId }, meta);
   await appendWithRetry(ledger, drafts, { stream, version });
 }

@@ -3,27 +3,15 @@
  * or its location in an HSM, as the key storage policy requires.
  */
 
+import { KEY_RESIDENCE_STREAM, isMadeInHsm, keyResidenceDecider, type KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
+import { keyRecordDecider, keyStream, subjectOf, type KeyFacts, type KeyOwner, type KeyUsage } from '#domain/pki/keys/key-record.ts';
+import { loadState, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { randomUUID } from 'node:crypto';
-import type { NewEvent } from '#consensus/event-log.ts';
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import {
-  type KeyFacts,
-  type KeyOwner,
-  type KeyUsage,
-  keyRecordDecider,
-  keyStream,
-  subjectOf,
-} from '#domain/pki/keys/key-record.ts';
-import {
-  isMadeInHsm,
-  KEY_RESIDENCE_STREAM,
-  type KeyResidence,
-  keyResidenceDecider,
-} from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type CommandMeta, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
-import type { CaPorts } from './ca-ports.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type CaPorts } from './ca-ports.ts';
+import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { type NewEvent } from '#consensus/event-log.ts';
 
 export interface KeyToRecord {
   readonly keyId: string;
@@ -35,7 +23,7 @@ export interface KeyToRecord {
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
-export const readKeyResidence = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
+export const readKeyStoragePolicy = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
   await loadState(ledger, keyResidenceDecider, KEY_RESIDENCE_STREAM);
 
 export async function generateKey(
@@ -47,8 +35,8 @@ export async function generateKey(
 ): Promise<KeyToRecord> {
   const stream = keyStream(randomUUID());
   const eventRef = { stream, version: 1, kind: 'KeyGenerated' };
-  const residence = await readKeyResidence(ports);
-  const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
+  const storagePolicy = await readKeyStoragePolicy(ports);
+  const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(storagePolicy, { owner, usage });
   const created = inHsm
     ? await ports.keys.generateInHsm({ algorithm, eventRef })
     : await ports.keys.generate({ algorithm, subject: subjectOf(owner), eventRef });
@@ -74,8 +62,11 @@ export async function generateKey(
 }
 
 /** The events of several new keys and certificates, numbered consecutively from `from` within the request's batch. */
-export function joinDrafts(items: readonly { drafts(from: number): NewEvent[] }[], from = 0): NewEvent[] {
+export function joinDrafts(
+  items: readonly { drafts(firstIndex: number): NewEvent[] }[],
+  firstIndex = 0,
+): NewEvent[] {
   const drafts: NewEvent[] = [];
-  for (const item of items) drafts.push(...item.drafts(from + drafts.length));
+  for (const item of items) drafts.push(...item.drafts(firstIndex + drafts.length));
   return drafts;
 }

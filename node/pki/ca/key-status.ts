@@ -18,7 +18,7 @@ import { readAuthority } from './own-authority.ts';
 /** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;
 
-type Known = Exclude<Certificate, { status: 'absent' }>;
+type RecordedCertificate = Exclude<Certificate, { status: 'absent' }>;
 
 /** The issue time, derived from `notBefore`, which is backdated and truncated to whole seconds. */
 export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): Instant =>
@@ -30,7 +30,7 @@ export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): In
  */
 export const isIssuerRevokedSince = (
   facts: CertificateFacts,
-  { revocation }: Pick<Known, 'revocation'>,
+  { revocation }: Pick<RecordedCertificate, 'revocation'>,
 ): boolean => revocation !== null && revocation.at > issuedAt(facts);
 
 /** Ignores the post-quantum keys. */
@@ -74,7 +74,10 @@ async function isUsable(
   return issued.trust !== 'distrusted' && (usage === null || issued.facts.usages.includes(usage));
 }
 
-async function isIssuerRevoked(ledger: CaPorts['ledger'], { authorityId, facts }: Known): Promise<boolean> {
+async function isIssuerRevoked(
+  ledger: CaPorts['ledger'],
+  { authorityId, facts }: RecordedCertificate,
+): Promise<boolean> {
   const issuer = authorityId === null ? null : await readAuthority({ ledger }, authorityId);
   if (!issuer) return false;
   const stream = certificateStream(issuer.facts.sha256);

@@ -37,7 +37,7 @@ export async function readAuthority(
   return { facts: state.facts, certificate, state, version: stored.length };
 }
 
-export async function readIssuing({
+export async function readIssuingCas({
   ledger,
 }: Pick<CaPorts, 'ledger'>): Promise<{ readonly state: IssuingAuthorities; readonly version: number }> {
   const stored = await ledger.readStream(ISSUING_STREAM);
@@ -49,7 +49,7 @@ export async function issuerFor(
   ports: Pick<CaPorts, 'ledger'>,
   purpose: AuthorityPurpose,
 ): Promise<OwnAuthority | null> {
-  return readAuthority(ports, (await readIssuing(ports)).state[purpose]);
+  return readAuthority(ports, (await readIssuingCas(ports)).state[purpose]);
 }
 
 export const authoritySigner = (ports: Pick<CaPorts, 'keys'>, { facts }: OwnAuthority): Signer => {

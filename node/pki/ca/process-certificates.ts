@@ -57,11 +57,11 @@ export function startCertificateIssuer(
   const issuedAt = new Map<string, number[]>();
 
   async function poll(): Promise<void> {
-    for (const expected of requested) {
-      const { folder } = expected;
+    for (const spec of requested) {
+      const { folder } = spec;
       const request = readIfExists(publicKeyPath(folder));
       if (!request) continue;
-      const state = stateOf(ports, expected, request);
+      const state = stateOf(ports, spec, request);
       if (state === 'good') continue;
       if (state === 'ending') {
         rmSync(publicKeyPath(folder), { force: true }); // The process then generates a new key and requests a certificate for it.
@@ -69,7 +69,7 @@ export function startCertificateIssuer(
       }
       const today = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
       if (today.length >= ISSUED_PER_DAY_MAX) continue;
-      if (await issueCertificate(ports, expected, request)) issuedAt.set(folder, [...today, nowMs()]);
+      if (await issueCertificate(ports, spec, request)) issuedAt.set(folder, [...today, nowMs()]);
     }
   }
 

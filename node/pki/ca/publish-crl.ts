@@ -1,30 +1,18 @@
 /** Issues our CAs' CRLs when they are due: after a revocation, and before the current one expires. */
 
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import {
-  authorityDecider,
-  authorityStream,
-  countRevoked,
-  crlEntries,
-  nextCrlNumber,
-} from '#domain/pki/certificates/authority.ts';
+import { authorityDecider, authorityStream, countRevoked, crlEntries, nextCrlNumber } from '#domain/pki/certificates/authority.ts';
+import { authoritySigner, readAuthority, readIssuingCas } from './own-authority.ts';
+import { errorCode, metaForStep, toNewEvent, tryAppend, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import {
-  type CommandMeta,
-  errorCode,
-  metaForStep,
-  toNewEvent,
-  tryAppend,
-} from '#node/storage/ledger/execute.ts';
-import type { CaPorts } from './ca-ports.ts';
-import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type CaPorts } from './ca-ports.ts';
 
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;
 /** For an offline root. S/MIME BR §4.9.7 allows twelve months for a CA that issues only to other CAs. */
-const LONG_VALIDITY_MS = 360 * DAY_MS;
-const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // So that it is renewed almost whenever the key is available.
+const OFFLINE_VALIDITY_MS = 360 * DAY_MS;
+const OFFLINE_RENEW_BEFORE_MS = OFFLINE_VALIDITY_MS - 30 * DAY_MS; // So that it is renewed almost whenever the key is available.
 /** The most entries (about 50 KB) for a CRL stored whole in the log. Longer ones are rebuilt (own-authority.ts). */
 const INLINE_ENTRIES_MAX = 1_000;
 /** A gateway can be down for a long weekend before partners see a stale CRL. */
@@ -34,7 +22,7 @@ const RENEW_BEFORE_MS = 4 * DAY_MS;
 export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boolean> {
   let issued = false;
   let problem: unknown = null;
-  for (const authorityId of (await readIssuing(ports)).state.known) {
+  for (const authorityId of (await readIssuingCas(ports)).state.known) {
     try {
       issued = (await ensureCrl(ports, authorityId, meta)) || issued;
     } catch (error) {
@@ -54,20 +42,20 @@ export async function ensureCrl(
   goesOffline?: true,
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
-    const own = await readAuthority(ports, authorityId);
-    if (!own) return false;
-    const { crl, crlIsDue, keyIsAway = goesOffline } = own.state;
-    const renewBeforeMs = keyIsAway ? LONG_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
+    const authority = await readAuthority(ports, authorityId);
+    if (!authority) return false;
+    const { crl, crlIsDue, keyIsAway: isKeyOffline = goesOffline } = authority.state;
+    const renewBeforeMs = isKeyOffline ? OFFLINE_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.
-    const nextUpdate = thisUpdate + (keyIsAway ? LONG_VALIDITY_MS : CRL_VALIDITY_MS);
-    const number = nextCrlNumber(own.state);
-    const lines = crlEntries(own.state, thisUpdate);
+    const nextUpdate = thisUpdate + (isKeyOffline ? OFFLINE_VALIDITY_MS : CRL_VALIDITY_MS);
+    const number = nextCrlNumber(authority.state);
+    const lines = crlEntries(authority.state, thisUpdate);
     let signature = new Uint8Array();
     const der = await issueCrl(
-      { issuer: own.certificate, lines, number, thisUpdateMs: thisUpdate, nextUpdateMs: nextUpdate },
+      { issuer: authority.certificate, lines, number, thisUpdateMs: thisUpdate, nextUpdateMs: nextUpdate },
       async (scheme, tbs) => {
-        signature = Uint8Array.from(await authoritySigner(ports, own)(scheme, tbs));
+        signature = Uint8Array.from(await authoritySigner(ports, authority)(scheme, tbs));
         return signature;
       },
     );
@@ -75,10 +63,10 @@ export async function ensureCrl(
     const content =
       lines.length <= INLINE_ENTRIES_MAX
         ? { der: toBase64Url(der) }
-        : { signature: toBase64Url(signature), revokedCount: countRevoked(own.state) };
+        : { signature: toBase64Url(signature), revokedCount: countRevoked(authority.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
-    const numbered = metaForStep(meta, `crl|${authorityId}|${number}`);
-    const draft = toNewEvent(authorityDecider, stream, { type: 'CrlIssued', ...issued }, numbered, 0);
-    if (await tryAppend(ports.ledger, [draft], { stream, version: own.version }, attempt)) return true;
+    const stepMeta = metaForStep(meta, `crl|${authorityId}|${number}`);
+    const draft = toNewEvent(authorityDecider, stream, { type: 'CrlIssued', ...issued }, stepMeta, 0);
+    if (await tryAppend(ports.ledger, [draft], { stream, version: authority.version }, attempt)) return true;
   }
 }

@@ -26,7 +26,7 @@ import { issuedAt } from './key-status.ts';
 import { revokeMany } from './revoke-certificate.ts';
 
 const BATCH_SIZE = 8; // A pause takes effect between batches. Large enough to keep the key generation pool busy.
-const ROUNDS_MAX = 3;
+const ATTEMPTS_MAX = 3;
 const REPORTED_FAILURES_MAX = 200; // One page for an operator; the rest are only counted.
 const REVOKE_BATCH_SIZE = 990; // Ten appends.
 
@@ -69,7 +69,7 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     await feed.reached((await ledger.head()).position);
     const { plan, people } = reissue;
     const pending = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
-    const next = pending.filter(({ address }) => (attempts.get(address)?.count ?? 0) < ROUNDS_MAX);
+    const next = pending.filter(({ address }) => (attempts.get(address)?.count ?? 0) < ATTEMPTS_MAX);
     const done = people - pending.length;
     if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
       await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });

@@ -47,9 +47,9 @@ export async function renewOpenPgpKeys(
 }
 
 /** Per hourly run, so 10,000 certificates that expire on the same day are renewed within a day. */
-const PEOPLE_MAX = 500;
+const USERS_MAX = 500;
 /** Longer than a user certificate's validity, so that none is cut short by its CA's expiry. */
-const AUTHORITY_BEFORE_MS = 855 * DAY_MS;
+const CA_RENEW_BEFORE_MS = 855 * DAY_MS;
 
 /**
  * Returns the number of users who got new certificates. One failure does not block the others. Also adds post-quantum
@@ -69,7 +69,7 @@ export async function renewPeople(
     postQuantum.set(domain, await countPostQuantum(ports, domain));
   }
   for (const { address, name, smime } of [...models.people.people()]) {
-    if (renewed >= PEOPLE_MAX) break;
+    if (renewed >= USERS_MAX) break;
     const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
     const signingCertificate = models.certificates.get(smime.signature.certificate);
@@ -104,7 +104,7 @@ export async function renewAuthorities(
     if (!issuer?.facts.purpose || issuer.certificate.issuer.key !== root.certificate.subject.key) continue;
     const { notAfter } = issuer.facts;
     // A root that expires no later cannot issue a longer-lived CA.
-    if (notAfter >= meta.atMs + AUTHORITY_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
+    if (notAfter >= meta.atMs + CA_RENEW_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
     try {
       await authority.createIssuing(purpose, { ...meta, requestId: randomUUID() });
       renewed.push(purpose);

@@ -19,15 +19,15 @@ import {
   metaForStep,
   toNewEvent,
 } from '#node/storage/ledger/execute.ts';
-import { makeRoot, subordinate } from './ca-hierarchy.ts';
+import { makeRoot, makeSubordinateCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { joinDrafts } from './generate-key.ts';
-import { readAuthority, readIssuing } from './own-authority.ts';
+import { readAuthority, readIssuingCas } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 
 /** False once the root's key has been taken offline, or there is a CA under another root. */
 export async function mayRootBeReplaced(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
-  const { state } = await readIssuing(ports);
+  const { state } = await readIssuingCas(ports);
   const [root, people] = await Promise.all([readAuthority(ports), readAuthority(ports, state.people)]);
   if (!root || !people || root.state.keyIsAway || state.requests.length > 0) return false;
   return people.certificate.issuer.key === root.certificate.subject.key;
@@ -41,10 +41,10 @@ export async function replaceRoot(
   meta: CommandMeta,
 ): Promise<void> {
   const { ledger } = ports;
-  const { state } = await readIssuing(ports);
+  const { state } = await readIssuingCas(ports);
   const root = await makeRoot(ports, settings, meta);
   const intermediates = (['people', 'servers'] as const).map((p) =>
-    subordinate(ports, settings, root, p, state, meta),
+    makeSubordinateCa(ports, settings, root, p, state, meta),
   );
   const drafts = joinDrafts([root, ...(await Promise.all(intermediates))]);
 

@@ -38,18 +38,18 @@ export async function revokeCertificate(
     const drafts = decision.events.map((event, i) => toNewEvent(certificateDecider, stream, event, meta, i));
     let expect = { stream, version: stored.length };
     const { authorityId } = certificate;
-    const own = authorityId === null ? null : await readAuthority(ports, authorityId);
-    if (own) {
+    const issuingCa = authorityId === null ? null : await readAuthority(ports, authorityId);
+    if (issuingCa) {
       // The CA's stream orders all its revocations and CRLs.
       const { serial, notAfter } = certificate.facts;
       const command = { type: 'RevokeSerial', serial, reason, notAfter, at: meta.atMs } as const;
-      const listed = authorityDecider.decide(command, own.state);
+      const listed = authorityDecider.decide(command, issuingCa.state);
       const events = listed.kind === 'accepted' ? listed.events : [];
-      const authority = authorityStream(own.facts.authorityId);
+      const authority = authorityStream(issuingCa.facts.authorityId);
       drafts.push(
         ...events.map((event, i) => toNewEvent(authorityDecider, authority, event, meta, drafts.length + i)),
       );
-      expect = { stream: authority, version: own.version };
+      expect = { stream: authority, version: issuingCa.version };
     }
     if (await tryAppend(ports.ledger, drafts, expect, attempt)) return { kind: 'done' };
   }
@@ -83,9 +83,10 @@ async function revokeBatch(
   const stream = authorityStream(authorityId);
   const revoked = { type: 'CertificateRevoked', reason, at } as const;
   for (let attempt = 0; ; attempt++) {
-    const own = await readAuthority(ports, authorityId);
+    const issuingCa = await readAuthority(ports, authorityId);
     const serials = certificates.map(({ facts: { serial, notAfter } }) => ({ serial, notAfter }));
-    const listed = own && authorityDecider.decide({ type: 'RevokeSerials', serials, reason, at }, own.state);
+    const listed =
+      issuingCa && authorityDecider.decide({ type: 'RevokeSerials', serials, reason, at }, issuingCa.state);
     const events = listed?.kind === 'accepted' ? listed.events : [];
     const drafts = [
       ...events.map((event, i) => toNewEvent(authorityDecider, stream, event, meta, i)),
@@ -93,6 +94,6 @@ async function revokeBatch(
         toNewEvent(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
       ),
     ];
-    if (await tryAppend(ports.ledger, drafts, { stream, version: own?.version ?? 0 }, attempt)) return;
+    if (await tryAppend(ports.ledger, drafts, { stream, version: issuingCa?.version ?? 0 }, attempt)) return;
   }
 }

@@ -5,14 +5,14 @@
  * is valid for almost a year and the intermediate CAs do the daily work.
  */
 
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
-import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
-import { createIssuing } from './ca-hierarchy.ts';
-import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
+import { ROOT_AUTHORITY_ID, authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import { createIssuingCa } from './ca-hierarchy.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
+import { execute, metaForStep, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { readAuthority, readIssuingCas, type OwnAuthority } from './own-authority.ts';
+import { type CaPorts, type CaSettings } from './ca-ports.ts';
 
 const LOAN_MS = 3_600_000;
 
@@ -57,10 +57,10 @@ export async function removeRootKey(
   if (!root) return refused('unknown');
   if (!(await holdsKeyOf(ports, root, file))) return refused('another-key');
   if (!root.state.keyIsAway) {
-    const { state } = await readIssuing(ports);
+    const { state } = await readIssuingCas(ports);
     for (const purpose of ['people', 'servers'] as const) {
       if (state[purpose] === ROOT_AUTHORITY_ID)
-        await createIssuing(ports, settings, purpose, metaForStep(meta, purpose));
+        await createIssuingCa(ports, settings, purpose, metaForStep(meta, purpose));
     }
     await ensureCrls(ports, meta);
     await ensureCrl(ports, ROOT_AUTHORITY_ID, metaForStep(meta, 'long'), true);

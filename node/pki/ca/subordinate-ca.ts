@@ -3,26 +3,21 @@
  * certificate is installed with its chain.
  */
 
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
-import {
-  type AuthorityRequest,
-  ISSUING_STREAM,
-  issuingDecider,
-  nextAuthorityNumber,
-} from '#domain/pki/certificates/issuing.ts';
-import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
-import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
-import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
-import { ensureAuthority, nameBelow } from './ca-hierarchy.ts';
-import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { ISSUING_STREAM, issuingDecider, nextAuthorityNumber, type AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
 import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { appendWithRetry, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import { crlUrlOf, readIssuingCas } from './own-authority.ts';
+import { ensureAuthority, subordinateName } from './ca-hierarchy.ts';
+import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
 import { generateKey } from './generate-key.ts';
-import { crlUrlOf, readIssuing } from './own-authority.ts';
+import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type CaPorts, type CaSettings } from './ca-ports.ts';
+import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 
 /** The CA's key is generated here and never leaves. */
 export async function requestAuthority(
@@ -31,14 +26,14 @@ export async function requestAuthority(
   meta: CommandMeta,
 ): Promise<AuthorityRequest> {
   const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
-  const { state, version } = await readIssuing(ports);
+  const { state, version } = await readIssuingCas(ports);
   const number = nextAuthorityNumber(state, 'people');
   const authorityId = `people-${number}`;
   const owner = { kind: 'authority', id: authorityId } as const;
   const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
   const request = await writeCertificateRequest(
     {
-      subject: nameOfAuthority(nameBelow(root.certificate, `Issuing ${number}`)),
+      subject: nameOfAuthority(subordinateName(root.certificate, `Issuing ${number}`)),
       publicKey,
       extensions: subordinateExtensions('people'),
     },
@@ -64,19 +59,19 @@ export async function installAuthority(
   certificates: readonly X509Certificate[],
   meta: CommandMeta,
 ): Promise<InstallResult> {
-  const { state, version } = await readIssuing(ports);
+  const { state, version } = await readIssuingCas(ports);
   const found = matchRequest(state.requests, certificates);
   if (!found) {
     const why = 'None of these certificates matches the key of a CSR from this gateway.';
     return { kind: 'refused', why };
   }
-  const { own, waiting } = found;
-  const above = issuerChain(own, certificates);
-  const violations = externalCaViolations(own, above[0] ?? null, meta.atMs);
+  const { own: caCertificate, waiting } = found;
+  const issuers = issuerChain(caCertificate, certificates);
+  const violations = externalCaViolations(caCertificate, issuers[0] ?? null, meta.atMs);
   if (violations.length > 0)
     return { kind: 'refused', why: `The certificate cannot be used: ${violations.join('; ')}.` };
-  if (!above.at(-1)?.isSelfIssued) {
-    const name = nameText((above.at(-1) ?? own).issuer);
+  if (!issuers.at(-1)?.isSelfIssued) {
+    const name = nameText((issuers.at(-1) ?? caCertificate).issuer);
     return { kind: 'refused', why: `The issuer certificate is missing: ${name}. Add it to the file.` };
   }
   const { authorityId, keyId } = waiting;
@@ -85,10 +80,10 @@ export async function installAuthority(
     authorityId,
     purpose,
     keyId,
-    der: toBase64Url(own.der),
-    sha256: own.sha256,
-    subject: nameText(own.subject),
-    notAfter: own.notAfterMs,
+    der: toBase64Url(caCertificate.der),
+    sha256: caCertificate.sha256,
+    subject: nameText(caCertificate.subject),
+    notAfter: caCertificate.notAfterMs,
     crlUrl: crlUrlOf(settings.crlUrl, authorityId),
   };
   const at = meta.atMs;
@@ -98,7 +93,7 @@ export async function installAuthority(
     toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
     toNewEvent(authorityDecider, authorityStream(authorityId), created, meta, 1),
   ];
-  await addImportDrafts(ports.ledger, drafts, { own, above, keyId }, meta);
+  await addImportDrafts(ports.ledger, drafts, { own: caCertificate, above: issuers, keyId }, meta);
   await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }
@@ -108,8 +103,8 @@ function matchRequest(
   certificates: readonly X509Certificate[],
 ): { own: X509Certificate; waiting: AuthorityRequest } | null {
   for (const waiting of requests) {
-    const own = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
-    if (own) return { own, waiting };
+    const caCertificate = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
+    if (caCertificate) return { own: caCertificate, waiting };
   }
   return null;
 }

@@ -106,7 +106,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     );
     if ((await within(waitMs, running)) === null)
       updatePause(rateLimitKey, { kind: 'silent', why: `no answer within ${waitMs} ms` });
-    const response = withOutage(server, await running);
+    const response = detectOutage(server, await running);
     updatePause(rateLimitKey, response);
     return response;
   }
@@ -121,7 +121,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   }
 
   /** A closed port or a wrong certificate does not mean "no key" at a Web Key Directory that has served keys recently. */
-  function withOutage(server: string, response: LookupResult): LookupResult {
+  function detectOutage(server: string, response: LookupResult): LookupResult {
     if (hasKeys(response)) remember(servedAtMs, server, nowMs());
     const isKnown = nowMs() - (servedAtMs.get(server) ?? Number.NEGATIVE_INFINITY) < DIRECTORY_KNOWN_MS;
     return isKnown && response.kind === 'answered' && response.isUnreachable
@@ -130,8 +130,8 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   }
 
   function isDue(source: KeySource, address: string): boolean {
-    const before = cache.get(keyOf(source.name, address));
-    return !before || before.untilMs <= nowMs() || before.answer !== null;
+    const previous = cache.get(keyOf(source.name, address));
+    return !previous || previous.untilMs <= nowMs() || previous.answer !== null;
   }
 
   const dueFor = (address: string, methods: readonly SignMethod[]): KeySource[] =>
@@ -139,8 +139,8 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
 
   function startLookup(source: KeySource, address: string): CacheEntry {
     const key = keyOf(source.name, address);
-    const before = cache.get(key);
-    if (before && before.untilMs > nowMs()) return before;
+    const previous = cache.get(key);
+    if (previous && previous.untilMs > nowMs()) return previous;
     const response = request(source, address).then((result) => {
       entry.summary = describeAnswer(source.name, result);
       if (result.kind !== 'answered') entry.untilMs = retryTime(nowMs(), result.retryAtMs);
@@ -153,7 +153,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       untilMs: nowMs() + CACHE_MS,
       answer: response,
       summary: reason('lookup.pending', { source: source.name }),
-      seen: before?.seen ?? '',
+      seen: previous?.seen ?? '',
     };
     remember(cache, key, entry);
     return entry;
@@ -162,8 +162,8 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   async function refreshAt(source: KeySource, address: string, fingerprint: string): Promise<Refreshed[]> {
     const byFingerprint = isKeyServer(source);
     const key = `${keyOf(source.name, byFingerprint ? '' : address)}\n${fingerprint}`;
-    const before = refreshed.get(key);
-    if (before && before.untilMs > nowMs()) return [];
+    const previous = refreshed.get(key);
+    if (previous && previous.untilMs > nowMs()) return [];
     const response = await request(source, address, byFingerprint ? fingerprint : undefined);
     if (
       response.kind !== 'answered' ||
@@ -171,15 +171,15 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       (response.incomplete && response.found.openPgp.length === 0)
     ) {
       // Back off: with few keys, each gets its turn every few seconds.
-      const { seen = '', failures = 0 } = before ?? {};
+      const { seen: keysDigest = '', failures = 0 } = previous ?? {};
       const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, CACHE_MS);
-      remember(refreshed, key, { untilMs, seen, failures: failures + 1 });
+      remember(refreshed, key, { untilMs, seen: keysDigest, failures: failures + 1 });
       return [];
     }
-    const seen = digestOf(response);
-    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + REFRESH_MS, seen });
+    const keysDigest = digestOf(response);
+    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + REFRESH_MS, seen: keysDigest });
     const files = response.found.openPgp;
-    if (files.length > 0 && seen !== before?.seen) return [{ source: source.name, files, done }];
+    if (files.length > 0 && keysDigest !== previous?.seen) return [{ source: source.name, files, done }];
     done();
     return [];
   }

@@ -52,9 +52,9 @@ export async function queryWkd({ fetch, address, timeoutMs }: LookupRequest): Pr
   const direct = `https://${domain}/.well-known/openpgpkey/${file}`;
   const result = await wkdResult(await request(direct), direct, request);
   // After a DNS failure the first host may exist, so only a key settles the matter.
-  const isSettled =
+  const isConclusive =
     response.code !== 'EAI_AGAIN' || (result.kind === 'answered' && result.found.openPgp.length > 0);
-  return isSettled ? result : failed(response);
+  return isConclusive ? result : failed(response);
 }
 
 const noDirectory = (why: string): LookupResult & { kind: 'answered' } => ({
@@ -94,8 +94,8 @@ async function wkdFailureResult(
   }
   const { kind, code = '', detail, isProxied } = first;
   // On the host that exists only for the directory, an expired certificate is an outage.
-  const isNeglected = code === 'CERT_HAS_EXPIRED' && !url.startsWith('https://openpgpkey.');
-  if (kind === 'refused' || isNeglected || NO_SERVICE.test(code) || (code === NO_CHAIN && !isProxied))
+  const isAbandonedSite = code === 'CERT_HAS_EXPIRED' && !url.startsWith('https://openpgpkey.');
+  if (kind === 'refused' || isAbandonedSite || NO_SERVICE.test(code) || (code === NO_CHAIN && !isProxied))
     return { ...noDirectory(detail), isUnreachable: true };
   // Behind TLS inspection every directory has a certificate from an unknown CA.
   return failed(isUnknownCa(code) ? { ...first, detail: `${detail}; ${CA_HINT}` } : response);

@@ -57,21 +57,21 @@ function clientCertificates(
   names: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownCertificate[] {
-  const named = names.flatMap((name) => models.certificates.ofAddress(name));
-  const vouched = (sha256: string, since: number): KnownCertificate[] => {
+  const byAddress = names.flatMap((name) => models.certificates.ofAddress(name));
+  const asTrusted = (sha256: string, since: number): KnownCertificate[] => {
     const known = models.certificates.get(sha256);
     return known && known.trust !== 'distrusted' ? [{ ...known, trust: 'trusted', trustSince: since }] : [];
   };
   const fromAssignments = assigned.flatMap(({ key, since }) =>
-    key.startsWith('smime/') ? vouched(key.slice('smime/'.length), since) : [],
+    key.startsWith('smime/') ? asTrusted(key.slice('smime/'.length), since) : [],
   );
   const person = names.find(
     (name, at) => at === names.length - 1 || models.directory.personOf(name) !== null,
   );
   const listed = person === undefined ? [] : models.clientCertificates.of(person, models.directory);
   const all = [
-    ...listed.flatMap((sha256) => vouched(sha256, 0)),
-    ...named.filter(({ trust }) => trust === 'trusted'),
+    ...listed.flatMap((sha256) => asTrusted(sha256, 0)),
+    ...byAddress.filter(({ trust }) => trust === 'trusted'),
     ...fromAssignments,
   ];
   const unique = new Map(all.map((item) => [item.facts.sha256, item]));
@@ -85,13 +85,13 @@ function clientOpenPgpKeys(
   names: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
-  const named = names.flatMap((name) => models.partnerKeys.ofAddress(name));
+  const byAddress = names.flatMap((name) => models.partnerKeys.ofAddress(name));
   const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
     const known = key.startsWith('openpgp/') ? models.partnerKeys.get(key.slice('openpgp/'.length)) : null;
     const isUsable = known && known.status !== 'distrusted' && known.status !== 'revoked';
     return isUsable ? [{ ...known, status: 'trusted', importedAtMs: since }] : [];
   });
-  const all = [...named.filter(({ status }) => status === 'trusted'), ...fromAssignments];
+  const all = [...byAddress.filter(({ status }) => status === 'trusted'), ...fromAssignments];
   const unique = new Map(all.map((item) => [item.fingerprint, item]));
   return [...unique.values()].filter(({ fingerprint }) => models.ownKeys.ofFingerprint(fingerprint) === null);
 }

@@ -13,7 +13,7 @@ import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface Found {
+export interface KeySelection {
   readonly found: Uint8Array | null;
   readonly why: Reason;
   /** Set if a certificate may be usable but could not be validated. */
@@ -28,8 +28,8 @@ async function firstFound(
   models: ReadModels,
   address: string,
   nowMs: number,
-  find: (name: string, assigned: readonly AssignedKey[]) => Promise<Found>,
-): Promise<Found> {
+  find: (name: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
+): Promise<KeySelection> {
   const all = models.reach.namesOf(address);
   const names = hasKeyOfItsOwn(models, address, nowMs) ? all.slice(0, 1) : all;
   const reasons: Reason[] = [];
@@ -70,18 +70,18 @@ export function certificateFor(
   address: string,
   validator: EncryptionValidator,
   nowMs: number,
-): Promise<Found> {
+): Promise<KeySelection> {
   return firstFound(models, address, nowMs, async (name, assigned) => {
-    const named = models.certificates.ofAddress(name);
-    const vouched = assigned.flatMap(({ key, since }): KnownCertificate[] => {
+    const byAddress = models.certificates.ofAddress(name);
+    const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
       const known = models.certificates.get(key.replace(/^smime\//, ''));
       // A CA is assigned for the certificates that it issues, never to encrypt to.
       if (!known || known.trust === 'distrusted' || known.facts.usages.includes('ca')) return [];
-      if (known.trust === 'trusted' && isIn(named, known)) return [];
+      if (known.trust === 'trusted' && isIn(byAddress, known)) return [];
       return [{ ...known, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
-    const others = named.filter((item) => !isIn(vouched, item));
-    const known = [...others, ...vouched];
+    const others = byAddress.filter((item) => !isIn(fromAssignments, item));
+    const known = [...others, ...fromAssignments];
     if (!prefersPostQuantum(models.partners.inForce(name)))
       return encryptionCertificate(known, validator, nowMs);
     const first = known.filter(({ facts }) => isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki));
@@ -91,27 +91,30 @@ export function certificateFor(
 }
 
 /** The OpenPGP key to encrypt to. */
-export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number): Promise<Found> {
+export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number): Promise<KeySelection> {
   return firstFound(models, address, nowMs, async (name, assigned) => {
-    const named = models.partnerKeys.ofAddress(name);
-    const vouched = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
+    const byAddress = models.partnerKeys.ofAddress(name);
+    const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
       const known = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
       if (!known || known.status === 'distrusted' || known.status === 'revoked') return [];
-      if (known.status === 'trusted' && isIn(named, known)) return [];
+      if (known.status === 'trusted' && isIn(byAddress, known)) return [];
       return [{ ...known, status: 'trusted', importedAtMs: since }];
     });
-    return encryptionKey([...named.filter((item) => !isIn(vouched, item)), ...vouched], nowMs);
+    return encryptionKey(
+      [...byAddress.filter((item) => !isIn(fromAssignments, item)), ...fromAssignments],
+      nowMs,
+    );
   });
 }
 
-const isIn = <K extends { readonly firstPosition: bigint }>(named: readonly K[], item: K): boolean =>
-  named.some((other) => other.firstPosition === item.firstPosition);
+const isIn = <K extends { readonly firstPosition: bigint }>(byAddress: readonly K[], item: K): boolean =>
+  byAddress.some((other) => other.firstPosition === item.firstPosition);
 
 export async function encryptionCertificate(
   known: readonly KnownCertificate[],
   validator: EncryptionValidator,
   nowMs: number,
-): Promise<Found> {
+): Promise<KeySelection> {
   if (known.length === 0) return { found: null, why: reason('cause.noCertificate') };
   const validPaths = new Set<string>();
   const unknown = new Map<string, FailedLookup>();
@@ -163,7 +166,7 @@ function candidateOf(certificate: KnownCertificate): Candidate {
   };
 }
 
-export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): Found {
+export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): KeySelection {
   if (keys.length === 0) return { found: null, why: reason('cause.noKey') };
   const candidates = keys.map((key) => ({
     id: key.fingerprint,

@@ -22,7 +22,7 @@ interface Chains {
 const cache = new WeakMap<Models['certificates'], Chains>();
 
 /** The direct issuer comes first and the root last. */
-export function issuersAbove(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
+export function knownIssuerChain(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
   const { authorities, certificates } = models;
   const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;
   let chains = cache.get(certificates);
@@ -32,15 +32,15 @@ export function issuersAbove(models: Models, certificate: X509Certificate): read
   }
   const known = chains.byCertificate.get(certificate.sha256);
   if (known) return known;
-  const above: X509Certificate[] = [];
-  for (let last = certificate; !last.isSelfIssued && above.length < ISSUERS_MAX; ) {
+  const chain: X509Certificate[] = [];
+  for (let last = certificate; !last.isSelfIssued && chain.length < ISSUERS_MAX; ) {
     const issuer = issuerOf(models, last);
     if (!issuer) break;
-    above.push(issuer);
+    chain.push(issuer);
     last = issuer;
   }
-  chains.byCertificate.set(certificate.sha256, above);
-  return above;
+  chains.byCertificate.set(certificate.sha256, chain);
+  return chain;
 }
 
 function issuerOf(

@@ -6,7 +6,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { issuersAbove } from './issuer-chain.ts';
+import { knownIssuerChain } from './issuer-chain.ts';
 import { type SigningPorts, signingKeys } from './signing-keys.ts';
 
 /** What is attached to a message that sends keys. Empty if the user has none. */
@@ -58,11 +58,11 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
   ];
   // A key that names the domain's reserved address is sent only while in use, even if it is also assigned to the
   // domain.
-  const isNamed = (id: string): boolean =>
+  const hasDomainAddress = (id: string): boolean =>
     models.certificates.ofAddress(name).some(({ facts }) => facts.sha256 === id) ||
     models.ownKeys.ofAddress(name).some(({ facts }) => facts.fingerprint === id);
   const assigned = models.reach.of(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
-  const others = assigned.filter((id) => !isNamed(id));
+  const others = assigned.filter((id) => !hasDomainAddress(id));
   const ids = [...new Set([...inUse, ...others])].filter((id) => id !== undefined);
   const certificates = ids.flatMap((id) => {
     const known = models.certificates.get(id);
@@ -78,6 +78,6 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
 
 /** Appends the issuers, without duplicates. Includes the root, which the recipient has to trust. */
 function withIssuers(own: readonly X509Certificate[], models: ReadModels): X509Certificate[] {
-  const all = [...own, ...own.flatMap((item) => issuersAbove(models, item))];
+  const all = [...own, ...own.flatMap((item) => knownIssuerChain(models, item))];
   return [...new Map(all.map((item) => [item.sha256, item])).values()];
 }

@@ -6,7 +6,7 @@ import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { issuersAbove } from './issuer-chain.ts';
+import { knownIssuerChain } from './issuer-chain.ts';
 
 /** One of our certificates and its key. */
 export interface OwnCertificate {
@@ -61,7 +61,7 @@ export function ownCertificate(
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
   // The intermediate CAs, which the recipient needs.
-  const intermediates = issuersAbove(models, cachedCertificate(certificate)).filter(
+  const intermediates = knownIssuerChain(models, cachedCertificate(certificate)).filter(
     (item) => !item.isSelfIssued,
   );
   return { keyId, certificate, chain: intermediates.map(({ der }) => der), encryptionCertificate: null };

@@ -39,12 +39,12 @@ export interface SigningPorts {
 /** The keys of the author or of the author's domain, as the rule specifies. */
 export async function signingKeysOf(
   ports: SigningPorts,
-  { address, method, signAs, byStranger = false }: SigningKeysRequest,
+  { address, method, signAs, byStranger: isExternalSender = false }: SigningKeysRequest,
 ): Promise<SigningKeys> {
   const person = ports.models.people.person(address);
   const domain = ports.models.people.domainOf(address);
   // Every made-up address would take a seat.
-  if (byStranger && person === null && domain?.recipientCheck === 'none') return NONE;
+  if (isExternalSender && person === null && domain?.recipientCheck === 'none') return NONE;
   const hasOwn = Boolean(person?.[method === 'smime' ? 'smime' : 'openPgp']);
   // Do not provision keys for a user who can use the domain's.
   const own = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
@@ -87,16 +87,21 @@ function smimeFor(
   const current = currentSmimeKeys(models, address, atMs, renewBeforeMs);
   if (!current) return null;
   const { encryption, signature, postQuantum = [] } = current;
-  const smime = pairOf(models, signature, encryption);
+  const smime = signingCertificate(models, signature, encryption);
   const [decryption, signing] = (['encrypt', 'sign'] as const).map((usage) =>
     postQuantum.find((item) => models.certificates.get(item.certificate)?.facts.usages.includes(usage)),
   );
-  const other = postQuantum.length > 0 && pairOf(models, signing ?? signature, decryption ?? encryption);
+  const other =
+    postQuantum.length > 0 && signingCertificate(models, signing ?? signature, decryption ?? encryption);
   return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
 }
 
 /** The signing certificate, with the certificate for encrypting replies. */
-function pairOf(models: ReadModels, signing: CertifiedKey, decryption: CertifiedKey): OwnCertificate | null {
+function signingCertificate(
+  models: ReadModels,
+  signing: CertifiedKey,
+  decryption: CertifiedKey,
+): OwnCertificate | null {
   const certificate = models.certificates.get(signing.certificate);
   if (!certificate) return null;
   const other =

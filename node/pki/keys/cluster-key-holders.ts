@@ -13,12 +13,12 @@ export const tokenKeyOf = ({ tokens }: KeyStoreState, node: string): Uint8Array 
 /** All members except the witness, which handles no mail. */
 export const clusterKeyHolders = (
   members: readonly Pick<ClusterMemberState, 'node' | 'nodeKey' | 'role'>[],
-  home: KeyStoreState,
+  keyStore: KeyStoreState,
 ): ClusterKeyHolder[] =>
   members
     .filter(({ role }) => role !== 'witness')
     .map(({ node, nodeKey }) => ({
       node,
       nodeKey: fromBase64Url(nodeKey),
-      tokenKey: tokenKeyOf(home, node),
+      tokenKey: tokenKeyOf(keyStore, node),
     }));

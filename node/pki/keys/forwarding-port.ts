@@ -6,7 +6,7 @@
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { KeyAlgorithm, MadeInHsm } from './port.ts';
+import type { GeneratedHsmKey, KeyAlgorithm } from './port.ts';
 
 /** These mirror the KeysPort methods of the same names. */
 export type HsmOperation =
@@ -28,7 +28,7 @@ export type HsmOperation =
   | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
 
 /** A signature, key or shared secret, or the new key for `generate`. */
-export type HsmResult = Uint8Array | MadeInHsm;
+export type HsmResult = Uint8Array | GeneratedHsmKey;
 
 export interface ForwardedOperationsPort {
   /**

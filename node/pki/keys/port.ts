@@ -32,7 +32,7 @@ export interface GeneratedKey {
 }
 
 /** The data for a new HSM key's record. */
-export interface MadeInHsm {
+export interface GeneratedHsmKey {
   readonly keyId: string;
   /** SubjectPublicKeyInfo, DER. */
   readonly publicKey: Uint8Array;
@@ -102,7 +102,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     eventRef: SecretEventRef;
   }): Promise<GeneratedKey>;
   /** Generates a key pair in an HSM. Rejects with `wrong-key-type` if the module does not support the algorithm. */
-  generateInHsm(request: { algorithm: KeyAlgorithm; eventRef: SecretEventRef }): Promise<MadeInHsm>;
+  generateInHsm(request: { algorithm: KeyAlgorithm; eventRef: SecretEventRef }): Promise<GeneratedHsmKey>;
   /** Tests whether this gateway's module has a given HSM key. Rejects with `unavailable` while the module is unreachable. */
   testHsmKey(request: { keyId: string }): Promise<HsmKeyTestResult>;
   hsmKeyUsage(request: Record<never, never>): Promise<ResidentUse>;

@@ -66,11 +66,11 @@ function pathOfSigner(
   { anchor, others }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
-  const named = [
+  const candidates = [
     ...authorities.pool.named(crl.issuer.key),
     ...others.filter((item) => item.subject.key === crl.issuer.key),
   ];
-  const signer = named.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
+  const signer = candidates.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
   if (!signer) return null;
   const intermediates = new CertificatePool([...others, ...authorities.pool.all()]);
   const request = { usage: null, atMs: nowMs(), anchors: new CertificatePool([anchor]), intermediates };
@@ -89,8 +89,8 @@ function isSignerUnrevoked(
 ): boolean {
   return path.slice(0, -1).every((certificate, index) => {
     const issuer = path[index + 1] as X509Certificate;
-    const own = authorities.statusOf(certificate, issuer, nowMs());
-    if (own) return own.kind === 'good';
+    const internalStatus = authorities.statusOf(certificate, issuer, nowMs());
+    if (internalStatus) return internalStatus.kind === 'good';
     const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
     const found = [...lists.at(urls).map(({ crl }) => crl), ...local.of(issuer.subject.key)];
     const verified = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
@@ -103,7 +103,7 @@ function isSignerUnrevoked(
 const HEAD_START_MS = 2_000; // A healthy responder replies within a few hundred milliseconds.
 const REFRESH_TIMEOUT_MS = 3_000;
 
-type Definite = Exclude<CertificateStatus, { kind: 'unknown' }>;
+type DefiniteStatus = Exclude<CertificateStatus, { kind: 'unknown' }>;
 
 /** Never rejects for server errors. Fetches still running after `timeoutMs` benefit the next call. */
 export async function certificateStatus(
@@ -112,8 +112,8 @@ export async function certificateStatus(
   timeoutMs: number,
 ): Promise<CertificateStatus> {
   const { certificate, issuer } = request;
-  const own = ports.authorities.statusOf(certificate, issuer, ports.nowMs());
-  if (own) return own;
+  const internalStatus = ports.authorities.statusOf(certificate, issuer, ports.nowMs());
+  if (internalStatus) return internalStatus;
   const local = checkLocalCrls(ports, request);
   if (local.kind !== 'unknown') return local;
   const urls = crlUrlsOf(certificate);
@@ -154,7 +154,7 @@ async function queryServers(
   request: StatusQuery,
   reasons: string[],
   headStartMs: number,
-): Promise<Definite | null> {
+): Promise<DefiniteStatus | null> {
   const { certificate } = request;
   const hasResponder = certificate.extensions.ocspUrls.length > 0;
   const ocspResult = hasResponder ? checkOcsp(ports, request, reasons) : Promise.resolve(null);
@@ -164,7 +164,7 @@ async function queryServers(
 }
 
 /** Resolves with the first non-null result, or null if there is none. */
-function firstDefinite(pending: readonly Promise<Definite | null>[]): Promise<Definite | null> {
+function firstDefinite(pending: readonly Promise<DefiniteStatus | null>[]): Promise<DefiniteStatus | null> {
   const definite = pending.map(async (item) => (await item) ?? Promise.reject(new Error('nothing definite')));
   return Promise.any(definite).catch(() => null);
 }
@@ -173,7 +173,7 @@ async function checkOcsp(
   ports: StatusPorts,
   { certificate, issuer, anchor, others }: StatusQuery,
   reasons: string[],
-): Promise<Definite | null> {
+): Promise<DefiniteStatus | null> {
   const result = await ports.responders.ask(certificate, issuer);
   if (result.kind === 'none') {
     reasons.push(result.why);
@@ -198,7 +198,7 @@ async function checkFetchedCrls(
   ports: StatusPorts,
   request: StatusQuery,
   urls: readonly string[],
-): Promise<Definite | null> {
+): Promise<DefiniteStatus | null> {
   await ports.lists.refresh(urls);
   // CRLs point to their delta CRLs, and a delegated signer may itself be revoked.
   const found = ports.lists.at(urls);

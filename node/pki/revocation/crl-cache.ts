@@ -14,7 +14,7 @@ import type { CrlStore, StoredCrl } from './crl-store.ts';
 import { dersIn } from './der-or-pem.ts';
 
 const WAIT_MS = 12_000; // Messages wait for a download during its first seconds only.
-const SILENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 const DOWNLOAD_MS = 30 * 60_000; // The largest CRL at 40 KB/s.
 const BYTES_MAX = 60 * 1024 * 1024; // The largest public CRLs have about 50 MB; it must fit into one IPC frame.
 const REFRESH_MS = 3_600_000;
@@ -77,7 +77,7 @@ export function crlCache(
   }
 
   async function fetchTo(entry: CacheEntry, url: string): Promise<void> {
-    const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: SILENCE_MS, bytesMax: BYTES_MAX };
+    const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: IDLE_TIMEOUT_MS, bytesMax: BYTES_MAX };
     const response = await fetch.get({ url, ...limits, validators: entry.validators });
     if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
     const found = response.notModified && entry.list ? entry.list : parseCrl(response.bytes);

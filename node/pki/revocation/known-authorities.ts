@@ -31,32 +31,32 @@ interface OwnAuthority {
 export class KnownAuthorities {
   readonly #authorities = new AuthoritiesProjection();
   /** Third-party CA certificates by fingerprint. */
-  readonly #others = new Map<string, Certificate>();
+  readonly #thirdParty = new Map<string, Certificate>();
   #own: ReadonlyMap<string, OwnAuthority> | null = null;
   #pool: CertificatePool | null = null;
   /** CAs by their OCSP name and key hashes, built on first use of each hash algorithm. */
-  readonly #named = new Map<string, Map<string, X509Certificate>>();
+  readonly #byOcspId = new Map<string, Map<string, X509Certificate>>();
 
   /** Returns true if the event changed anything. */
   apply(event: RecordedEvent): boolean {
     const before = this.#authorities.revision;
     this.#authorities.apply(event);
-    const isChanged = this.#authorities.revision !== before || this.#applyToOthers(event);
+    const isChanged = this.#authorities.revision !== before || this.#applyToThirdParty(event);
     if (isChanged) {
       this.#own = this.#pool = null;
-      this.#named.clear();
+      this.#byOcspId.clear();
     }
     return isChanged;
   }
 
-  #applyToOthers(event: RecordedEvent): boolean {
+  #applyToThirdParty(event: RecordedEvent): boolean {
     const sha256 = streamId(event, 'certificate');
     if (sha256 === null) return false;
-    const before = this.#others.get(sha256);
+    const before = this.#thirdParty.get(sha256);
     if (!before && event.kind !== 'CertificateImported') return false;
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (change.type === 'CertificateImported' && !change.usages.includes('ca')) return false;
-    this.#others.set(sha256, certificateDecider.evolve(before ?? certificateDecider.zero, change));
+    this.#thirdParty.set(sha256, certificateDecider.evolve(before ?? certificateDecider.zero, change));
     return true;
   }
 
@@ -79,7 +79,7 @@ export class KnownAuthorities {
     const add = (der: string): void => pool.add(readCertificate(fromBase64Url(der)));
     for (const { facts } of this.#authorities.anchors()) add(facts.der);
     for (const { facts } of this.#authorities.authorities()) add(facts.der);
-    for (const item of this.#others.values()) {
+    for (const item of this.#thirdParty.values()) {
       if (item.status === 'known' && item.trust !== 'distrusted') add(item.facts.der);
     }
     this.#pool = pool;
@@ -90,15 +90,15 @@ export class KnownAuthorities {
   issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null {
     const nameOf = ({ issuerName, issuerKey }: CertificateId): string =>
       Buffer.concat([issuerName, issuerKey]).toString('latin1');
-    let named = this.#named.get(id.hash);
-    if (!named) {
+    let byOcspId = this.#byOcspId.get(id.hash);
+    if (!byOcspId) {
       // As the issuer of its certificates, a CA is named by its subject.
       const nameFor = (item: X509Certificate): string =>
         nameOf(certificateIdOf({ issuer: item.subject, serialOctets: item.serialOctets }, item, id.hash));
-      named = new Map([...this.pool.all()].map((item) => [nameFor(item), item]));
-      this.#named.set(id.hash, named);
+      byOcspId = new Map([...this.pool.all()].map((item) => [nameFor(item), item]));
+      this.#byOcspId.set(id.hash, byOcspId);
     }
-    const certificate = named.get(nameOf(id));
+    const certificate = byOcspId.get(nameOf(id));
     this.#own ??= this.#readOwn();
     return certificate ? { certificate, isOwn: this.#own.has(certificate.publicKeySha256) } : null;
   }

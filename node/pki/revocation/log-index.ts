@@ -114,7 +114,7 @@ export interface SavedSerialIndex {
 class SerialIndex {
   /** 0 marks a free slot. Log positions start at 1 and stay below 2^53. */
   #positions: Float64Array = new Float64Array(SLOTS_MIN);
-  #marks: Uint32Array = new Uint32Array(SLOTS_MIN);
+  #hashes: Uint32Array = new Uint32Array(SLOTS_MIN);
   #count = 0;
 
   add(serial: string, position: bigint): void {
@@ -126,35 +126,36 @@ class SerialIndex {
 
   /** The positions of all certificates that may have this serial. */
   *find(serial: string): Iterable<bigint> {
-    const mark = hash('sha256', serial, 'buffer').readUInt32LE(0);
+    const serialHash = hash('sha256', serial, 'buffer').readUInt32LE(0);
     const mask = this.#positions.length - 1;
-    for (let slot = mark & mask; this.#positions[slot] !== 0; slot = (slot + 1) & mask) {
-      if (this.#marks[slot] === mark) yield BigInt(this.#positions[slot]!);
+    for (let slot = serialHash & mask; this.#positions[slot] !== 0; slot = (slot + 1) & mask) {
+      if (this.#hashes[slot] === serialHash) yield BigInt(this.#positions[slot]!);
     }
   }
 
   save(): SavedSerialIndex {
-    return { positions: this.#positions, marks: this.#marks, count: this.#count };
+    return { positions: this.#positions, marks: this.#hashes, count: this.#count };
   }
 
-  restore({ positions, marks, count }: SavedSerialIndex): void {
+  restore({ positions, marks: hashes, count }: SavedSerialIndex): void {
     this.#positions = positions;
-    this.#marks = marks;
+    this.#hashes = hashes;
     this.#count = count;
   }
 
-  #put(mark: number, position: number): void {
+  #put(serialHash: number, position: number): void {
     const mask = this.#positions.length - 1;
-    let slot = mark & mask;
+    let slot = serialHash & mask;
     while (this.#positions[slot] !== 0) slot = (slot + 1) & mask;
     this.#positions[slot] = position;
-    this.#marks[slot] = mark;
+    this.#hashes[slot] = serialHash;
   }
 
   #grow(): void {
-    const [positions, marks] = [this.#positions, this.#marks];
+    const [positions, hashes] = [this.#positions, this.#hashes];
     this.#positions = new Float64Array(positions.length * 2);
-    this.#marks = new Uint32Array(marks.length * 2);
-    for (const [slot, position] of positions.entries()) if (position !== 0) this.#put(marks[slot]!, position);
+    this.#hashes = new Uint32Array(hashes.length * 2);
+    for (const [slot, position] of positions.entries())
+      if (position !== 0) this.#put(hashes[slot]!, position);
   }
 }

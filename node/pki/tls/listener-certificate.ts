@@ -16,7 +16,7 @@ export interface ListenerCertificate {
   stop(): void;
 }
 
-type Part = Parameters<typeof configuredCertificate>[1];
+type TlsSection = Parameters<typeof configuredCertificate>[1];
 
 const CERTIFICATE_WAIT_MS = 30_000; // How long to wait for the CA at first start. The supervisor then retries.
 const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
@@ -24,39 +24,39 @@ const POLL_MS = 3000; // An operator who uploads a certificate checks at once wh
 /** Rejects if our CA does not issue one in time, or with the name of the setting whose file is invalid. */
 export async function listenerCertificate(
   { settings, layout, log }: { settings: Settings; layout: Layout; log: Log },
-  part: Part,
+  section: TlsSection,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
-  const configured = configuredCertificate(settings, part);
+  const configured = configuredCertificate(settings, section);
   if (configured)
-    return fromFiles(configured, (known) => configuredCertificate(settings, part, known), log, pollMs);
+    return fromFiles(configured, (current) => configuredCertificate(settings, section, current), log, pollMs);
   // `receive` does not wait for our CA. It accepts mail without STARTTLS meanwhile.
-  if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
-    return fromOwnCa({ web: layout.webTls, publish: layout.publishTls }[part], log);
+  if ((section === 'web' || section === 'publish') && settings[section]?.tls === 'own-ca')
+    return fromOwnCa({ web: layout.webTls, publish: layout.publishTls }[section], log);
   return { first: null, onNew: () => {}, stop: () => {} };
 }
 
 function fromFiles(
   first: ServerCertificate,
-  read: (known: ServerCertificate) => ServerCertificate | null,
+  read: (current: ServerCertificate) => ServerCertificate | null,
   log: Log,
   pollMs: number,
 ): ListenerCertificate {
-  let known = first;
-  let previous = '';
+  let current = first;
+  let lastError = '';
   let use: (certificate: ServerCertificate) => void = () => {};
   const poll = (): void => {
     try {
-      const found = read(known);
-      if (found === null || (found.cert.equals(known.cert) && found.key.equals(known.key))) return;
+      const found = read(current);
+      if (found === null || (found.cert.equals(current.cert) && found.key.equals(current.key))) return;
       use(found);
-      known = found;
+      current = found;
       log.info({}, 'the renewed certificate is in use');
     } catch (error) {
       // The files may be half written. Keep the old certificate and retry.
       const { message } = error as Error;
-      if (message !== previous) log.warn({ error: message }, 'could not load the renewed certificate');
-      previous = message;
+      if (message !== lastError) log.warn({ error: message }, 'could not load the renewed certificate');
+      lastError = message;
     }
   };
   const timer = setInterval(poll, pollMs);
@@ -96,7 +96,7 @@ async function fromOwnCa(folder: string, log: Log): Promise<ListenerCertificate>
 
 // The TLS servers for which `sealgate.yaml` can name PEM files.
 
-export const TLS_PARTS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
+export const TLS_SECTIONS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
 
 class CertificateFileError extends SettingsError {
   readonly entry: IgnoredSetting;
@@ -112,9 +112,9 @@ class CertificateFileError extends SettingsError {
  * expires.
  */
 export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
-  return TLS_PARTS.flatMap((part) => {
+  return TLS_SECTIONS.flatMap((section) => {
     try {
-      configuredCertificate(settings, part);
+      configuredCertificate(settings, section);
       return [];
     } catch (error) {
       if (error instanceof CertificateFileError) return [error.entry];
@@ -129,14 +129,14 @@ export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
  */
 export function configuredCertificate(
   settings: Settings,
-  part: (typeof TLS_PARTS)[number],
-  known?: ServerCertificate,
+  section: (typeof TLS_SECTIONS)[number],
+  current?: ServerCertificate,
 ): ServerCertificate | null {
-  const { tlsCertificate, tlsKey } = settings[part] ?? {};
+  const { tlsCertificate, tlsKey } = settings[section] ?? {};
   if (!tlsCertificate || !tlsKey) return null;
   const refuse = (name: string, path: string, problem: string): never => {
     throw new CertificateFileError({
-      place: settingLocation(settings, [part, name]),
+      place: settingLocation(settings, [section, name]),
       problem: `${path} ${problem}`,
     });
   };
@@ -152,7 +152,7 @@ export function configuredCertificate(
   };
   const cert = read('tlsCertificate', tlsCertificate);
   const key = read('tlsKey', tlsKey);
-  if (known?.cert.toString() === cert && known.key.toString() === key) return known;
+  if (current?.cert.toString() === cert && current.key.toString() === key) return current;
   if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert))
     refuse(
       'tlsCertificate',

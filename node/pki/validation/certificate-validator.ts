@@ -63,7 +63,7 @@ export function certificateValidator(
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
-  const statusless = issuersWithoutStatus(nowMs);
+  const noStatusCache = issuersWithoutStatus(nowMs);
   const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   const revisionNow = (): string =>
     [
@@ -78,7 +78,7 @@ export function certificateValidator(
     if (revisionNow() === revision) return;
     revision = revisionNow();
     verdicts.clear();
-    statusless.clear();
+    noStatusCache.clear();
     const readDer = (der: string): X509Certificate => readCertificate(fromBase64Url(der));
     const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
     const own = [...models.authorities.authorities()].map(read);
@@ -101,11 +101,14 @@ export function certificateValidator(
   }
 
   /** Rejects with `unavailable` if the `validate` process is down. `isVouchedFor` skips the path check. */
-  async function evaluate(request: ValidationRequest, isVouchedFor = false): Promise<ValidationResult> {
+  async function evaluate(
+    request: ValidationRequest,
+    isExplicitlyTrusted = false,
+  ): Promise<ValidationResult> {
     refresh();
     const result = recordedVerdict(models.certificates.get(request.leaf.sha256), request.provenAtMs);
     const isByPath = request.below !== undefined && result === 'trusted';
-    const recorded = isByPath ? 'by-path' : isVouchedFor && result === 'by-path' ? 'trusted' : result;
+    const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
     if (recorded !== 'by-path' && recorded !== 'trusted') {
       return noPath(recorded);
     }
@@ -146,26 +149,33 @@ export function certificateValidator(
   }
 
   async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, others: sent, usage, atMs, provenAtMs, below } = query;
+    const { leaf, others: suppliedCertificates, usage, atMs, provenAtMs, below: allowedAnchors } = query;
     const trusted = usage === 'time-stamp' ? timeStampAnchors : anchors;
-    const constraints = { usage, atMs, anchors: below ? new CertificatePool(below) : trusted };
-    const request = { ...constraints, intermediates: knownAuthorities(sent) };
+    const constraints = {
+      usage,
+      atMs,
+      anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
+    };
+    const request = { ...constraints, intermediates: knownAuthorities(suppliedCertificates) };
     const problems: string[] = [];
-    const others = [...sent, ...(await missingIssuers(leaf, request, (item) => issuersOf(item, problems)))];
+    const others = [
+      ...suppliedCertificates,
+      ...(await missingIssuers(leaf, request, (item) => issuersOf(item, problems))),
+    ];
     const intermediates = knownAuthorities(others);
     const statuses: CertificateStatus[] = [];
     const verdict = await pathVerdict(
       pathsOf(leaf, { ...constraints, intermediates }),
       provenAtMs,
       async (path) => {
-        const pathStatuses = await statusless.statusOf(path, () =>
+        const pathStatuses = await noStatusCache.statusOf(path, () =>
           validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
         );
         statuses.push(...pathStatuses);
         return pathStatuses;
       },
     );
-    if (verdict.problem === 'not-trusted' && usage === 'sign' && !below)
+    if (verdict.problem === 'not-trusted' && usage === 'sign' && !allowedAnchors)
       onUntrusted(leaf, topOfChain(leaf, intermediates));
     const [issuerProblem] = verdict.problem === 'not-trusted' ? problems : [];
     return { ...verdict, statuses, ...(issuerProblem && { issuerProblem }) };
@@ -185,7 +195,7 @@ export function certificateValidator(
       issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await issuersOf(leaf)).find(isIssuer) : undefined);
     if (!issuer) return valid;
     const request = { path: dersOf([leaf, issuer]), others: dersOf(others) };
-    const [status] = await statusless.statusOf([leaf, issuer], () =>
+    const [status] = await noStatusCache.statusOf([leaf, issuer], () =>
       validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
     if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
@@ -215,12 +225,12 @@ export function certificateValidator(
     async isRevoked(certificate) {
       const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
       const request = { leaf, others: [], ...toEncrypt() };
-      const isVouchedFor = certificate.trust === 'trusted';
-      return (await evaluate(request, isVouchedFor).catch(unknownIfUnavailable)).problem === 'revoked';
+      const isExplicitlyTrusted = certificate.trust === 'trusted';
+      return (await evaluate(request, isExplicitlyTrusted).catch(unknownIfUnavailable)).problem === 'revoked';
     },
-    async pathToEncrypt(der, sent) {
+    async pathToEncrypt(der, suppliedCertificates) {
       const leaf = cachedCertificate(der);
-      const others = sent.flatMap(readableCertificate);
+      const others = suppliedCertificates.flatMap(readableCertificate);
       const { problem, path, issuerProblem } = await evaluate({ leaf, others, ...toEncrypt() });
       return { path, problem, ...(issuerProblem && { isIssuerUnavailable: true }) };
     },
@@ -249,9 +259,9 @@ export function certificateValidator(
         ...(revokedLaterAtMs !== null && { revokedLaterAtMs }),
       };
       const domainsWith = (requested: SignatureProblem | null): Promise<string[]> =>
-        gatewayDomains(models, leaf, async (voucher) => {
-          const query = Array.isArray(voucher) ? { ...request, below: voucher } : request;
-          const verdict = await evaluate(query, voucher === 'operator').catch(unknownIfUnavailable);
+        gatewayDomains(models, leaf, async (trustBasis) => {
+          const query = Array.isArray(trustBasis) ? { ...request, below: trustBasis } : request;
+          const verdict = await evaluate(query, trustBasis === 'operator').catch(unknownIfUnavailable);
           return verdict.problem === requested;
         });
       const gatewayOf = await domainsWith(null);
@@ -300,18 +310,18 @@ function readableCertificate(der: Uint8Array): X509Certificate[] {
   return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
 }
 
-function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: ValidationRequest): string {
+function keyOf({ leaf, others, usage, atMs, provenAtMs, below: allowedAnchors }: ValidationRequest): string {
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
   // Certificates from a sender must not share a cache key with CAs that an operator chose.
-  const context = below ? `${ids(others)} below ${ids(below)}` : ids(others);
+  const context = allowedAnchors ? `${ids(others)} below ${ids(allowedAnchors)}` : ids(others);
   const hash = context === '' ? '' : createHash('sha256').update(context).digest('base64');
   const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
 }
 
 /** The basis for trusting a certificate: an operator's assignment, a restricted set of CAs, or null for normal validation. */
-type Voucher = 'operator' | readonly X509Certificate[] | null;
+type TrustBasis = 'operator' | readonly X509Certificate[] | null;
 
 /**
  * The mail domains for which a certificate may sign as their gateway.
@@ -323,18 +333,18 @@ type Voucher = 'operator' | readonly X509Certificate[] | null;
 async function gatewayDomains(
   models: ReadModels,
   leaf: X509Certificate,
-  isAccepted: (voucher: Voucher) => Promise<boolean>,
+  isAccepted: (trustBasis: TrustBasis) => Promise<boolean>,
 ): Promise<string[]> {
   const domains: string[] = [];
   for (const domain of domainsNamed(leaf)) {
-    const voucher = voucherFor(models, leaf, domain);
-    if (voucher !== undefined && (await isAccepted(voucher))) domains.push(domain);
+    const trustBasis = trustBasisFor(models, leaf, domain);
+    if (trustBasis !== undefined && (await isAccepted(trustBasis))) domains.push(domain);
   }
   return domains;
 }
 
 /** Returns undefined if nobody vouches for it. */
-function voucherFor(models: ReadModels, leaf: X509Certificate, domain: string): Voucher | undefined {
+function trustBasisFor(models: ReadModels, leaf: X509Certificate, domain: string): TrustBasis | undefined {
   const { certificates, people, reach } = models;
   const assigned = reach.of(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));
   if (assigned.includes(leaf.sha256)) return 'operator';

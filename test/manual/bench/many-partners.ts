@@ -7,13 +7,13 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
+  asn1Null,
   bitString,
   encodeDer,
   explicit,
   implicit,
   integer,
   namedBits,
-  nothing,
   octetString,
   oid,
   sequence,
@@ -41,7 +41,7 @@ export function partnerCertificate(n: number, issuer: Made, nowMs: number): X509
   modulus[0]! |= 0x80;
   modulus[MODULUS_BYTES - 1]! |= 1;
   const key = encodeDer(sequence(integer(BigInt(`0x${modulus.toString('hex')}`)), integer(65_537)));
-  const spki = encodeDer(sequence(sequence(oid(OID.rsaEncryption), nothing()), bitString(key)));
+  const spki = encodeDer(sequence(sequence(oid(OID.rsaEncryption), asn1Null()), bitString(key)));
   const keyId = (of: Uint8Array): Buffer => createHash('sha1').update(of).digest();
   const address = addressOfPartner(n);
   const subject = writeName([

@@ -10,7 +10,7 @@ import {
   latestCrl,
   type OwnAuthority,
   readAuthority,
-  readIssuing,
+  readIssuingCas,
 } from '#node/pki/ca/own-authority.ts';
 import type { CommandContext } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
@@ -19,7 +19,7 @@ import { formatTime, table } from '../core/output.ts';
 export async function exportCrls(context: CommandContext, out: string): Promise<void> {
   const isDirectory = statSync(out, { throwIfNoEntry: false })?.isDirectory() === true;
   const authorities = await withLedger(context, async (ledger) => {
-    const ids = isDirectory ? (await readIssuing({ ledger })).state.known : [ROOT_AUTHORITY_ID];
+    const ids = isDirectory ? (await readIssuingCas({ ledger })).state.known : [ROOT_AUTHORITY_ID];
     return (await Promise.all(ids.map((id) => readAuthority({ ledger }, id)))).filter((ca) => ca !== null);
   });
   const [first] = authorities;

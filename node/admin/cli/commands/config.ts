@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, isAccessDenied, noGateway } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { configuredCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
+import { configuredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
@@ -67,7 +67,7 @@ export const commands: Commands = {
     async run({ settings, layout, print }) {
       if (settings.file === undefined && isAccessDenied(SETTINGS_FILE)) throw noGateway(layout);
       const { file = '', ignored = [], warnings = [] } = settings;
-      for (const part of TLS_PARTS) configuredCertificate(settings, part);
+      for (const part of TLS_SECTIONS) configuredCertificate(settings, part);
       const problems = flatten([
         ignored.map(({ place: location, problem }) => `${location}: ${problem}`),
         fileProblems(settings),

@@ -2,7 +2,7 @@
  * AlgorithmIdentifier (RFC 5280 §4.1.1.2): an object identifier and parameters that depend on it.
  */
 import type { BerCursor } from './ber-reader.ts';
-import { type Der, type DerNode, nothing, oid, sequence } from './der-writer.ts';
+import { asn1Null, type Der, type DerNode, oid, sequence } from './der-writer.ts';
 
 export interface AlgorithmIdentifier {
   readonly oid: string;
@@ -13,7 +13,7 @@ export interface AlgorithmIdentifier {
 /** `parameters`: `'absent'`, `'null'`, or encoded. */
 export function algorithm(dotted: string, parameters: Der | 'absent' | 'null'): DerNode {
   if (parameters === 'absent') return sequence(oid(dotted));
-  return sequence(oid(dotted), parameters === 'null' ? nothing() : parameters);
+  return sequence(oid(dotted), parameters === 'null' ? asn1Null() : parameters);
 }
 
 export function readAlgorithm(from: BerCursor): AlgorithmIdentifier {

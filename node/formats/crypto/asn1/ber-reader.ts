@@ -264,12 +264,12 @@ function lengthOf(bytes: Uint8Array, start: number, end: number): number {
 /** The offset of the end-of-contents octets that close an indefinite length. Iterative, so nesting uses no stack. */
 function endOfIndefinite(bytes: Uint8Array, contentStart: number, end: number): number {
   let position = contentStart;
-  let open = 1;
+  let openElements = 1;
   for (;;) {
     if (position + 2 > end) throw new Asn1Error('truncated', 'end-of-contents is missing');
     if (bytes[position] === 0 && bytes[position + 1] === 0) {
-      open -= 1;
-      if (open === 0) return position;
+      openElements -= 1;
+      if (openElements === 0) return position;
       position += 2;
       continue;
     }
@@ -278,8 +278,8 @@ function endOfIndefinite(bytes: Uint8Array, contentStart: number, end: number): 
       position = inside + length;
       continue;
     }
-    open += 1;
-    if (open > DEPTH_MAX) throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
+    openElements += 1;
+    if (openElements > DEPTH_MAX) throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
     position = inside;
   }
 }

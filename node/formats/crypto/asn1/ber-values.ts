@@ -42,9 +42,9 @@ export function timeOf(tag: number, content: Uint8Array): number {
   if (pattern === null || content.length > TIME_BYTES_MAX) throw new Asn1Error('malformed', 'not a time');
   const match = pattern.exec(Buffer.from(content).toString('latin1'));
   if (match === null) throw new Asn1Error('malformed', 'not a time');
-  const [written = 0, month = 0, day = 0, hour = 0, minute = 0] = match.slice(1, 6).map(Number);
+  const [encodedYear = 0, month = 0, day = 0, hour = 0, minute = 0] = match.slice(1, 6).map(Number);
   const second = Number(match[6] ?? 0);
-  const year = tag === TAG.utcTime ? written + (written < UTC_TIME_PIVOT ? 2000 : 1900) : written;
+  const year = tag === TAG.utcTime ? encodedYear + (encodedYear < UTC_TIME_PIVOT ? 2000 : 1900) : encodedYear;
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) {

@@ -25,9 +25,9 @@ export function sizeOf(der: Der): number {
 }
 
 /** An element with the given tag and content. */
-export const tlv = (tag: number, ...parts: readonly Der[]): DerNode => nodeOf(tag, parts);
+export const tlv = (tag: number, ...parts: readonly Der[]): DerNode => derNode(tag, parts);
 
-function nodeOf(tag: number, parts: readonly Der[]): DerNode {
+function derNode(tag: number, parts: readonly Der[]): DerNode {
   let contentBytes = 0;
   for (const part of parts) contentBytes += sizeOf(part);
   return { tag, contentBytes, sizeBytes: headerBytes(contentBytes) + contentBytes, parts };
@@ -36,7 +36,7 @@ function nodeOf(tag: number, parts: readonly Der[]): DerNode {
 export const sequence = (...parts: readonly Der[]): DerNode => tlv(TAG.sequence, ...parts);
 
 /** SEQUENCE OF. Takes an array, because spreading 100,000 arguments would overflow the stack. */
-export const sequenceOf = (elements: readonly Der[]): DerNode => nodeOf(TAG.sequence, elements);
+export const sequenceOf = (elements: readonly Der[]): DerNode => derNode(TAG.sequence, elements);
 
 /** SET of distinct types, in the order given. */
 export const set = (...parts: readonly Der[]): DerNode => tlv(TAG.set, ...parts);
@@ -56,7 +56,7 @@ export function implicit(number: number, node: DerNode): DerNode {
 /** An object identifier given as dotted text. */
 export const oid = (dotted: string): DerNode => tlv(TAG.oid, encodedOid(dotted));
 
-export const nothing = (): DerNode => tlv(TAG.null);
+export const asn1Null = (): DerNode => tlv(TAG.null);
 
 export const boolean = (value: boolean): DerNode => tlv(TAG.boolean, Uint8Array.of(value ? 0xff : 0));
 

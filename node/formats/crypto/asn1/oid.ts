@@ -7,11 +7,13 @@ import { OID } from './oid-table.ts';
 /** Content octets; the longest identifiers in use have fewer than 20. */
 const OID_BYTES_MAX = 64;
 
-const known = new Map<string, Uint8Array>(Object.values(OID).map((dotted) => [dotted, encode(dotted)]));
+const encodedByOid = new Map<string, Uint8Array>(
+  Object.values(OID).map((dotted) => [dotted, encode(dotted)]),
+);
 
 /** Encodes one of our own object identifiers, so invalid text is a programming error. */
 export function encodedOid(dotted: string): Uint8Array {
-  return known.get(dotted) ?? encode(dotted);
+  return encodedByOid.get(dotted) ?? encode(dotted);
 }
 
 function encode(dotted: string): Uint8Array {
@@ -33,14 +35,14 @@ function base128(arc: bigint): number[] {
 }
 
 const textOf = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
-const knownOctets = new Map([...known].map(([dotted, octets]) => [textOf(octets), dotted]));
+const oidByEncoding = new Map([...encodedByOid].map(([dotted, octets]) => [textOf(octets), dotted]));
 
 /** Dotted text of content octets. Throws Asn1Error. */
 export function decodedOid(content: Uint8Array): string {
   if (content.length === 0 || content.length > OID_BYTES_MAX || (content.at(-1) as number) >= 0x80) {
     throw new Asn1Error('malformed', 'object identifier of impossible length');
   }
-  return knownOctets.get(textOf(content)) ?? decode(content);
+  return oidByEncoding.get(textOf(content)) ?? decode(content);
 }
 
 function decode(content: Uint8Array): string {

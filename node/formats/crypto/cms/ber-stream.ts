@@ -28,14 +28,14 @@ interface Container {
 }
 
 const EMPTY = new Uint8Array(0);
-const OUTSIDE: Container = { end: null, limit: Number.MAX_SAFE_INTEGER };
+const TOP_LEVEL: Container = { end: null, limit: Number.MAX_SAFE_INTEGER };
 
 export class BerStream {
   readonly #source: Iterator<Uint8Array>;
   readonly #containers: Container[] = [];
-  #piece: Uint8Array = EMPTY;
-  #at = 0;
-  #pieceOffset = 0; // The offset of the current chunk in the input.
+  #chunk: Uint8Array = EMPTY;
+  #position = 0;
+  #chunkOffset = 0; // The offset of the current chunk in the input.
 
   constructor(source: Iterable<Uint8Array>) {
     this.#source = source[Symbol.iterator]();
@@ -67,26 +67,26 @@ export class BerStream {
   element(bytesMax: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let size = 0;
-    const keep = (part: Uint8Array) => {
+    const append = (part: Uint8Array) => {
       size += part.length;
       parts.push(part);
     };
-    let open = 0;
+    let openElements = 0;
     do {
-      if (open > 0 && this.#byteAt(0) === 0 && this.#byteAt(1) === 0) {
-        keep(this.#take(2));
-        open -= 1;
+      if (openElements > 0 && this.#byteAt(0) === 0 && this.#byteAt(1) === 0) {
+        append(this.#take(2));
+        openElements -= 1;
         continue;
       }
       const header = this.#header();
-      keep(header.raw);
+      append(header.raw);
       if (header.length === null) {
-        open += 1;
-        if (open > DEPTH_MAX) throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
+        openElements += 1;
+        if (openElements > DEPTH_MAX) throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
       }
       if (size + (header.length ?? 0) > bytesMax) throw new Asn1Error('too-large', 'an element');
-      if (header.length !== null) keep(this.#take(header.length));
-    } while (open > 0);
+      if (header.length !== null) append(this.#take(header.length));
+    } while (openElements > 0);
     return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
   }
 
@@ -94,20 +94,20 @@ export class BerStream {
   *octets(primitiveTag: number = TAG.octetString): Generator<Uint8Array> {
     const header = this.#header();
     if (header.tag === primitiveTag && header.length !== null) {
-      yield* this.#pieces(header.length);
+      yield* this.#chunks(header.length);
       return;
     }
     if (header.tag !== (primitiveTag | CONSTRUCTED))
       throw new Asn1Error('malformed', 'an OCTET STRING is missing');
-    const outside = this.#containers.length;
+    const outerDepth = this.#containers.length;
     this.#push(header);
-    while (this.#containers.length > outside) {
+    while (this.#containers.length > outerDepth) {
       if (this.peek === null) {
         this.leave();
         continue;
       }
       const segment = this.#header();
-      if (segment.tag === TAG.octetString && segment.length !== null) yield* this.#pieces(segment.length);
+      if (segment.tag === TAG.octetString && segment.length !== null) yield* this.#chunks(segment.length);
       else if (segment.tag === (TAG.octetString | CONSTRUCTED)) this.#push(segment);
       else throw new Asn1Error('malformed', 'a segment is not an OCTET STRING');
     }
@@ -115,7 +115,7 @@ export class BerStream {
 
   /** Skips whole elements whose size is known from an earlier pass. */
   pass(sizeBytes: number): void {
-    for (const _ of this.#pieces(this.#inside(sizeBytes)));
+    for (const _ of this.#chunks(this.#checkBounds(sizeBytes)));
   }
 
   /** Lets the source release its resources. */
@@ -125,11 +125,11 @@ export class BerStream {
 
   /** The number of octets consumed. */
   get offset(): number {
-    return this.#pieceOffset + this.#at;
+    return this.#chunkOffset + this.#position;
   }
 
   get #container(): Container {
-    return this.#containers.at(-1) ?? OUTSIDE;
+    return this.#containers.at(-1) ?? TOP_LEVEL;
   }
 
   #push({ tag, length }: Header): void {
@@ -162,15 +162,15 @@ export class BerStream {
         throw new Asn1Error('malformed', 'indefinite length of a primitive value');
       return { tag, length: null, raw: start };
     }
-    if (first < 0x80) return { tag, length: this.#inside(first), raw: start };
+    if (first < 0x80) return { tag, length: this.#checkBounds(first), raw: start };
     if ((first & 0x7f) > LENGTH_BYTES_MAX) throw new Asn1Error('too-large', 'length of an element');
     const digits = this.#take(first & 0x7f);
     let length = 0;
     for (const byte of digits) length = length * 256 + byte;
-    return { tag, length: this.#inside(length), raw: Buffer.concat([start, digits]) };
+    return { tag, length: this.#checkBounds(length), raw: Buffer.concat([start, digits]) };
   }
 
-  #inside(length: number): number {
+  #checkBounds(length: number): number {
     if (this.offset + length > this.#container.limit) {
       throw new Asn1Error('truncated', 'an element reaches beyond its container');
     }
@@ -178,49 +178,49 @@ export class BerStream {
   }
 
   #byteAt(ahead: number): number {
-    this.#inside(ahead + 1);
+    this.#checkBounds(ahead + 1);
     if (!this.#available(ahead + 1)) throw new Asn1Error('truncated', 'the input ends inside an element');
-    return this.#piece[this.#at + ahead] as number;
+    return this.#chunk[this.#position + ahead] as number;
   }
 
   /** Makes a few octets contiguous in the current chunk, joining chunks if needed. Returns false at the end of the input. */
   #available(count: number): boolean {
-    while (this.#piece.length - this.#at < count) {
+    while (this.#chunk.length - this.#position < count) {
       const next = this.#source.next();
       if (next.done === true) return false;
-      const rest = this.#piece.subarray(this.#at);
-      this.#pieceOffset += this.#at;
-      this.#at = 0;
-      this.#piece = rest.length === 0 ? next.value : Buffer.concat([rest, next.value]);
+      const rest = this.#chunk.subarray(this.#position);
+      this.#chunkOffset += this.#position;
+      this.#position = 0;
+      this.#chunk = rest.length === 0 ? next.value : Buffer.concat([rest, next.value]);
     }
     return true;
   }
 
   #skip(count: number): void {
-    this.#at += count;
+    this.#position += count;
   }
 
   /** Copies the next `count` octets. */
   #take(count: number): Uint8Array {
-    this.#inside(count);
-    if (count <= this.#piece.length - this.#at) {
-      this.#at += count;
-      return new Uint8Array(this.#piece.subarray(this.#at - count, this.#at));
+    this.#checkBounds(count);
+    if (count <= this.#chunk.length - this.#position) {
+      this.#position += count;
+      return new Uint8Array(this.#chunk.subarray(this.#position - count, this.#position));
     }
     const parts: Uint8Array[] = [];
-    for (const piece of this.#pieces(count)) parts.push(Uint8Array.prototype.slice.call(piece));
+    for (const chunk of this.#chunks(count)) parts.push(Uint8Array.prototype.slice.call(chunk));
     return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
   }
 
   /** Yields the next `count` octets without copying. */
-  *#pieces(count: number): Generator<Uint8Array> {
+  *#chunks(count: number): Generator<Uint8Array> {
     let missing = count;
     while (missing > 0) {
       if (!this.#available(1)) throw new Asn1Error('truncated', 'the input ends inside an element');
-      const piece = this.#piece.subarray(this.#at, this.#at + missing);
-      this.#at += piece.length;
-      missing -= piece.length;
-      yield piece;
+      const chunk = this.#chunk.subarray(this.#position, this.#position + missing);
+      this.#position += chunk.length;
+      missing -= chunk.length;
+      yield chunk;
     }
   }
 }

@@ -31,7 +31,7 @@ const BUILT_IN = [
 ];
 
 /** Includes ciphers added by extensions. */
-export function capabilitiesToAnnounce(): Buffer {
+export function announcedCapabilities(): Buffer {
   return encodeDer(sequence(...BUILT_IN, ...addedCiphers().map(({ oid }) => algorithm(oid, 'absent'))));
 }
 

@@ -22,13 +22,15 @@ export interface RecipientCapabilities {
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
 }
 
-export interface Sending {
+export interface EncryptionAlgorithms {
   readonly algorithm: ContentAlgorithm;
   readonly recipients: readonly EnvelopeRecipient[];
 }
 
 /** One content algorithm for all recipients of one message, a key transport for each. */
-export function chooseSending(recipients: readonly RecipientCapabilities[]): Sending {
+export function chooseEncryptionAlgorithms(
+  recipients: readonly RecipientCapabilities[],
+): EncryptionAlgorithms {
   return {
     algorithm: contentAlgorithm(recipients.map(({ capabilities }) => capabilities)),
     recipients: recipients.map(({ certificate, capabilities }) => ({
@@ -47,19 +49,22 @@ const announces = (capabilities: Capabilities, oid: string): boolean =>
 const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
 /** GCM if all recipients announced it; AES-128-CBC if one announced that but no AES-256. */
-function contentAlgorithm(all: readonly Capabilities[]): ContentAlgorithm {
-  const announcedByAll = (oid: string) => all.length > 0 && all.every((item) => announces(item, oid));
+function contentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgorithm {
+  const announcedByAll = (oid: string) =>
+    capabilityLists.length > 0 && capabilityLists.every((item) => announces(item, oid));
   if (announcedByAll(OID.aes256Gcm)) return 'aes-256-gcm';
   if (announcedByAll(OID.aes128Gcm)) return 'aes-128-gcm';
   // An extension's cipher is used only if no recipient accepts the standard ones.
-  const acceptsStandard = all.some((item) => item === null || CBC.some((oid) => announces(item, oid)));
-  const added = acceptsStandard ? undefined : addedCiphers().find(({ oid }) => announcedByAll(oid));
-  if (added) return `added:${added.oid}`;
-  const limited = all.some(
+  const acceptsStandard = capabilityLists.some(
+    (item) => item === null || CBC.some((oid) => announces(item, oid)),
+  );
+  const extensionCipher = acceptsStandard ? undefined : addedCiphers().find(({ oid }) => announcedByAll(oid));
+  if (extensionCipher) return `added:${extensionCipher.oid}`;
+  const needsAes128 = capabilityLists.some(
     (item) =>
       announces(item, OID.aes128Cbc) && !announces(item, OID.aes256Cbc) && !announces(item, OID.aes256Gcm),
   );
-  return limited ? 'aes-128-cbc' : 'aes-256-cbc';
+  return needsAes128 ? 'aes-128-cbc' : 'aes-256-cbc';
 }
 
 /** OAEP with the announced hash; without parameters that is SHA-1 (RFC 4055 §4.1), which stays safe in OAEP. */
@@ -71,28 +76,28 @@ function transportOf(
   if (key?.asymmetricKeyType !== 'rsa') return 'rsa-pkcs1';
   for (const capability of capabilities) {
     if (capability.oid !== OID.rsaOaep) continue;
-    const transport = transportNamed(capability);
+    const transport = transportForCapability(capability);
     if (transport !== null) return transport;
   }
   return 'rsa-pkcs1';
 }
 
 /** The key transport for this capability, or null if it is not OAEP or has parameters that we never send. */
-export function transportNamed(capability: AlgorithmIdentifier): SendTransport | null {
+export function transportForCapability(capability: AlgorithmIdentifier): SendTransport | null {
   const transport = readOrNull(() => readTransport(capability));
   if (transport?.scheme !== 'rsa-oaep' || transport.hash !== transport.mgfHash) return null;
   return transport.hash === 'sha224' ? null : `rsa-oaep-${transport.hash}`;
 }
 
 /** Recipients of the same class can share a message, since one signature scheme and content algorithm suit them all. */
-export function sendingClass(capabilities: Capabilities): string {
+export function compatibilityClass(capabilities: Capabilities): string {
   const pss = announces(capabilities, OID.rsaPss);
   return `${contentAlgorithm([capabilities])} ${signatureKind(capabilities)} ${pss}`;
 }
 
 /** The preferred kind of signature for this recipient, if the sender has a suitable key. */
 export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'pkcs1' {
-  if (readPostQuantum([capabilities])) return 'ml-dsa';
+  if (allSupportPostQuantum([capabilities])) return 'ml-dsa';
   return announces(capabilities, OID.rsaPss) ? 'pss' : 'pkcs1';
 }
 
@@ -100,8 +105,9 @@ export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'p
  * A client announces each parameter set that it supports (RFC 9936 §2.4, RFC 9882 appendix A). Both kinds are required,
  * since a message signed with ML-DSA names an ML-KEM certificate for replies.
  */
-export const readPostQuantum = (all: readonly Capabilities[]): boolean =>
-  all.length > 0 && all.every((item) => POST_QUANTUM.every((type) => announces(item, type)));
+export const allSupportPostQuantum = (capabilityLists: readonly Capabilities[]): boolean =>
+  capabilityLists.length > 0 &&
+  capabilityLists.every((item) => POST_QUANTUM.every((type) => announces(item, type)));
 
 /** RFC 4055 §3.1 */
 const PSS_SALT_BYTES = 32;
@@ -109,12 +115,12 @@ const PSS_SALT_BYTES = 32;
 /** The signature scheme for a certificate, or null if its key cannot sign. RSA-PSS requires that all recipients announced it. */
 export function chooseScheme(
   certificate: X509Certificate,
-  all: readonly Capabilities[],
+  capabilityLists: readonly Capabilities[],
 ): SignatureScheme | null {
   const key = certificate.publicKey;
   switch (key?.asymmetricKeyType) {
     case 'rsa':
-      if (all.length === 0 || !all.every((item) => announces(item, OID.rsaPss))) {
+      if (capabilityLists.length === 0 || !capabilityLists.every((item) => announces(item, OID.rsaPss))) {
         return { scheme: 'rsa-pkcs1', hash: 'sha256' };
       }
       return { scheme: 'rsa-pss', hash: 'sha256', saltBytes: PSS_SALT_BYTES };

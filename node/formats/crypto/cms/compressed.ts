@@ -14,7 +14,7 @@ const SMALL_ELEMENT_BYTES_MAX = 4096;
 export interface CompressedSource {
   readonly cms: Iterable<Uint8Array>;
   /** Receives the content, which must be discarded unless the outcome is `opened`. */
-  readonly onContent: (piece: Uint8Array) => void;
+  readonly onContent: (chunk: Uint8Array) => void;
   /** The remaining budget for decompressed data. */
   readonly bytesMax: number;
 }
@@ -45,10 +45,10 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
     stream.enter(TAG.sequence);
     contentType = readType(stream);
     stream.enter(contextTag(0, true));
-    for await (const piece of inflated(stream.octets())) {
-      contentBytes += piece.length;
+    for await (const chunk of inflated(stream.octets())) {
+      contentBytes += chunk.length;
       if (contentBytes > source.bytesMax) return report('too-large');
-      source.onContent(piece);
+      source.onContent(chunk);
     }
     for (let depth = 0; depth < 4; depth++) stream.leave();
     return report(null);
@@ -60,9 +60,9 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
   }
 }
 
-async function* inflated(pieces: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function* inflated(chunks: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
   // Copy the chunks, since the source may reuse them while zlib is reading them in another thread.
-  const compressed = Readable.from(copies(pieces), { objectMode: true });
+  const compressed = Readable.from(copies(chunks), { objectMode: true });
   const inflate = createInflate();
   compressed.on('error', (error) => inflate.destroy(error));
   compressed.pipe(inflate);
@@ -73,8 +73,8 @@ async function* inflated(pieces: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
   }
 }
 
-function* copies(pieces: Iterable<Uint8Array>): Generator<Buffer> {
-  for (const piece of pieces) yield Buffer.from(piece);
+function* copies(chunks: Iterable<Uint8Array>): Generator<Buffer> {
+  for (const chunk of chunks) yield Buffer.from(chunk);
 }
 
 function isZlibError(error: unknown): boolean {

@@ -20,19 +20,19 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { type AddedCipher, addedCipher } from './extension-registry.ts';
 import { type Decipher, legacyCipherOf } from './legacy-cipher.ts';
 
-type OwnAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';
+type BuiltInAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';
 /** An algorithm for sending. An extension's cipher is identified by its object identifier. */
-export type ContentAlgorithm = OwnAlgorithm | `added:${string}`;
+export type ContentAlgorithm = BuiltInAlgorithm | `added:${string}`;
 
-interface Row {
+interface CipherSpec {
   readonly oid: string;
   readonly text: string;
-  readonly cipher: OwnAlgorithm | 'aes-192-gcm' | 'des-ede3-cbc';
+  readonly cipher: BuiltInAlgorithm | 'aes-192-gcm' | 'des-ede3-cbc';
   readonly keyBytes: 16 | 24 | 32;
   readonly strength: 'fine' | 'weak';
 }
 
-const ROWS: readonly Row[] = [
+const CIPHERS: readonly CipherSpec[] = [
   { oid: OID.aes128Cbc, text: 'AES-128-CBC', cipher: 'aes-128-cbc', keyBytes: 16, strength: 'fine' },
   { oid: OID.aes192Cbc, text: 'AES-192-CBC', cipher: 'aes-192-cbc', keyBytes: 24, strength: 'fine' },
   { oid: OID.aes256Cbc, text: 'AES-256-CBC', cipher: 'aes-256-cbc', keyBytes: 32, strength: 'fine' },
@@ -42,8 +42,8 @@ const ROWS: readonly Row[] = [
   { oid: OID.tripleDesCbc, text: '3DES', cipher: 'des-ede3-cbc', keyBytes: 24, strength: 'weak' },
 ];
 
-const byOid = new Map(ROWS.map((row) => [row.oid, row]));
-const byCipher = new Map<string, Row>(ROWS.map((row) => [row.cipher, row]));
+const byOid = new Map(CIPHERS.map((spec) => [spec.oid, spec]));
+const byCipher = new Map<string, CipherSpec>(CIPHERS.map((spec) => [spec.cipher, spec]));
 
 export const AES_BLOCK_BYTES = 16;
 const DES_BLOCK_BYTES = 8;
@@ -67,13 +67,18 @@ export interface SendCipher {
 
 /** With a new key and a new nonce. */
 export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
-  const added = addedNamed(cipher);
-  if (added !== null) {
-    const [key, nonce] = [randomBytes(added.keyBytes), randomBytes(added.nonceBytes)];
-    const identifier = algorithm(added.oid, octetString(nonce));
-    return { key, authenticated: added.authenticated, identifier, begin: () => added.encrypt(key, nonce) };
+  const extension = extensionCipherFor(cipher);
+  if (extension !== null) {
+    const [key, nonce] = [randomBytes(extension.keyBytes), randomBytes(extension.nonceBytes)];
+    const identifier = algorithm(extension.oid, octetString(nonce));
+    return {
+      key,
+      authenticated: extension.authenticated,
+      identifier,
+      begin: () => extension.encrypt(key, nonce),
+    };
   }
-  const { oid, keyBytes } = byCipher.get(cipher) as Row;
+  const { oid, keyBytes } = byCipher.get(cipher) as CipherSpec;
   const authenticated = cipher.endsWith('gcm');
   const random = randomBytes(keyBytes + (authenticated ? GCM_NONCE_BYTES : AES_BLOCK_BYTES));
   const key = random.subarray(0, keyBytes);
@@ -86,16 +91,16 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
   return { key, authenticated, identifier: algorithm(oid, parameters), begin };
 }
 
-const ADDED = 'added:';
-const addedNamed = (cipher: ContentAlgorithm): AddedCipher | null =>
-  cipher.startsWith(ADDED) ? addedCipher(cipher.slice(ADDED.length)) : null;
+const EXTENSION_PREFIX = 'added:';
+const extensionCipherFor = (cipher: ContentAlgorithm): AddedCipher | null =>
+  cipher.startsWith(EXTENSION_PREFIX) ? addedCipher(cipher.slice(EXTENSION_PREFIX.length)) : null;
 
 /** AuthEnvelopedData, not EnvelopedData. */
 export const isAuthenticated = (cipher: ContentAlgorithm): boolean =>
-  addedNamed(cipher)?.authenticated ?? cipher.endsWith('gcm');
+  extensionCipherFor(cipher)?.authenticated ?? cipher.endsWith('gcm');
 
 export const contentCipherText = (cipher: ContentAlgorithm): string =>
-  addedNamed(cipher)?.name ?? cipher.toUpperCase();
+  extensionCipherFor(cipher)?.name ?? cipher.toUpperCase();
 
 /** Unsupported ciphers, listed for error messages. They were never part of S/MIME, but some clients used them. */
 const UNSUPPORTED_CIPHERS: Readonly<Record<string, string>> = {
@@ -121,7 +126,7 @@ interface NamedCipher {
 }
 
 /** `decipher` throws only if the key is not `keyBytes` long. */
-export interface PlainCipher extends NamedCipher {
+export interface UnauthenticatedCipher extends NamedCipher {
   readonly authenticated: false;
   readonly decipher: (key: Uint8Array) => Decipher;
 }
@@ -133,20 +138,20 @@ export interface AuthenticatedCipher extends NamedCipher {
 }
 
 /** The content cipher of a received message. */
-export type ReadCipher = PlainCipher | AuthenticatedCipher;
+export type ReceivedCipher = UnauthenticatedCipher | AuthenticatedCipher;
 
 /** Returns null for an unknown algorithm. Throws Asn1Error for invalid parameters. */
-export function readContentCipher(identifier: AlgorithmIdentifier): ReadCipher | null {
-  const row = byOid.get(identifier.oid);
-  if (row === undefined) {
-    const added = addedCipher(identifier.oid);
-    if (added !== null) return readAdded(added, identifier);
+export function readContentCipher(identifier: AlgorithmIdentifier): ReceivedCipher | null {
+  const spec = byOid.get(identifier.oid);
+  if (spec === undefined) {
+    const extension = addedCipher(identifier.oid);
+    if (extension !== null) return readExtensionCipher(extension, identifier);
     const legacy = legacyCipherOf(identifier);
     return legacy === null ? null : { ...legacy, strength: 'weak', authenticated: false };
   }
   const { parameters } = identifier;
   if (parameters === null) throw new Asn1Error('malformed', 'a cipher without parameters');
-  const { cipher, text, strength, keyBytes } = row;
+  const { cipher, text, strength, keyBytes } = spec;
   if (isGcm(cipher)) return { text, strength, weakCipher: null, keyBytes, ...gcm(cipher, parameters) };
   const iv = readBer(parameters, TAG.octetString).octets();
   const blockBytes = cipher === 'des-ede3-cbc' ? DES_BLOCK_BYTES : AES_BLOCK_BYTES;
@@ -156,19 +161,19 @@ export function readContentCipher(identifier: AlgorithmIdentifier): ReadCipher |
   return { text, strength, weakCipher, keyBytes, authenticated: false, decipher };
 }
 
-function readAdded(added: AddedCipher, { parameters }: AlgorithmIdentifier): ReadCipher {
+function readExtensionCipher(extension: AddedCipher, { parameters }: AlgorithmIdentifier): ReceivedCipher {
   const nonce = parameters && readBer(parameters, TAG.octetString).octets();
-  if (nonce?.length !== added.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
-  const { name, keyBytes } = added;
-  const named = { text: name, strength: 'fine', weakCipher: null, keyBytes } as const;
-  return added.authenticated
+  if (nonce?.length !== extension.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
+  const { name, keyBytes } = extension;
+  const description = { text: name, strength: 'fine', weakCipher: null, keyBytes } as const;
+  return extension.authenticated
     ? {
-        ...named,
+        ...description,
         authenticated: true,
         tagBytes: GCM_TAG_BYTES,
-        decipher: (key, additionalData) => added.decrypt(key, nonce, additionalData),
+        decipher: (key, additionalData) => extension.decrypt(key, nonce, additionalData),
       }
-    : { ...named, authenticated: false, decipher: (key) => added.decrypt(key, nonce, null) };
+    : { ...description, authenticated: false, decipher: (key) => extension.decrypt(key, nonce, null) };
 }
 
 const isGcm = (cipher: string): cipher is CipherGCMTypes => cipher.endsWith('-gcm');

@@ -9,12 +9,12 @@ export interface Content {
 }
 
 /** Collects small content into one array. */
-export function wholeOf(content: Content): Buffer {
+export function toBuffer(content: Content): Buffer {
   const whole = Buffer.allocUnsafe(content.sizeBytes);
   let position = 0;
-  for (const piece of content.chunks()) {
-    whole.set(piece, position);
-    position += piece.length;
+  for (const chunk of content.chunks()) {
+    whole.set(chunk, position);
+    position += chunk.length;
   }
   if (position !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
   return whole;
@@ -26,9 +26,9 @@ const CACHED_BYTES_MAX = 128 * 1024;
 export function measuredContent(chunks: () => Iterable<Uint8Array>): Content {
   const cached: Uint8Array[] = [];
   let sizeBytes = 0;
-  for (const piece of chunks()) {
-    sizeBytes += piece.length;
-    if (sizeBytes <= CACHED_BYTES_MAX) cached.push(Buffer.from(piece));
+  for (const chunk of chunks()) {
+    sizeBytes += chunk.length;
+    if (sizeBytes <= CACHED_BYTES_MAX) cached.push(Buffer.from(chunk));
   }
   if (sizeBytes > CACHED_BYTES_MAX) return { sizeBytes, chunks };
   const whole = [Buffer.concat(cached)];

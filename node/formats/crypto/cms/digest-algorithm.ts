@@ -34,7 +34,7 @@ const byHash = new Map(DIGESTS.map((digest) => [digest.hash, digest]));
 
 export const digestOf = (oid: string): DigestAlgorithm | null => byOid.get(oid) ?? null;
 
-export const digestNamed = (hash: HashName): DigestAlgorithm => byHash.get(hash) as DigestAlgorithm;
+export const digestByName = (hash: HashName): DigestAlgorithm => byHash.get(hash) as DigestAlgorithm;
 
 /** The content digest for signature schemes without a hash parameter: Ed25519 (RFC 8419 §3.1), ML-DSA (RFC 9882 §3.3). */
-export const WHOLE_DIGEST: HashName = 'sha512';
+export const PURE_SCHEME_DIGEST: HashName = 'sha512';

@@ -41,7 +41,7 @@ export function envelop(
   const encryptedBytes = cipher.authenticated
     ? content.sizeBytes
     : content.sizeBytes - (content.sizeBytes % AES_BLOCK_BYTES) + AES_BLOCK_BYTES;
-  const head = headOf(cipher, infos, encryptedBytes);
+  const head = envelopePrefix(cipher, infos, encryptedBytes);
   const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   return {
     sizeBytes: head.length + encryptedBytes + tailBytes,
@@ -55,9 +55,9 @@ export function envelop(
 function* encrypted(content: Content, { begin, authenticated }: SendCipher): Generator<Uint8Array> {
   const encrypting = begin();
   let size = 0;
-  for (const piece of content.chunks()) {
-    size += piece.length;
-    yield encrypting.update(piece);
+  for (const chunk of content.chunks()) {
+    size += chunk.length;
+    yield encrypting.update(chunk);
   }
   if (size !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
   yield encrypting.final();
@@ -68,7 +68,7 @@ function* encrypted(content: Content, { begin, authenticated }: SendCipher): Gen
 }
 
 /** Everything in front of the encrypted octets. */
-function headOf(cipher: SendCipher, infos: readonly Der[], encryptedBytes: number): Buffer {
+function envelopePrefix(cipher: SendCipher, infos: readonly Der[], encryptedBytes: number): Buffer {
   const type = encodeDer(oid(OID.data));
   const identifier = encodeDer(cipher.identifier);
   const encryptedHeader = headerOf(contextTag(0, false), encryptedBytes);

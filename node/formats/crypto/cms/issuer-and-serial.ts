@@ -8,7 +8,7 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { keyBitsOf, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { keyIdentifier } from '#node/formats/crypto/x509/certificate-content.ts';
 
-export type CertificateName =
+export type CertificateIdentifier =
   | { readonly form: 'issuer-and-serial'; readonly issuer: Uint8Array; readonly serial: Uint8Array }
   | { readonly form: 'subject-key-id'; readonly keyId: Uint8Array };
 
@@ -16,14 +16,14 @@ export function issuerAndSerial(certificate: X509Certificate): DerNode {
   return sequence(certificate.issuer.der, tlv(TAG.integer, certificate.serialOctets));
 }
 
-export function readIssuerAndSerial(fields: BerCursor): CertificateName {
+export function readIssuerAndSerial(fields: BerCursor): CertificateIdentifier {
   const issuer = fields.next(TAG.sequence).raw;
   const serial = fields.next(TAG.integer).content;
   return { form: 'issuer-and-serial', issuer, serial };
 }
 
 /** SignerIdentifier, RecipientIdentifier: the sequence, or [0] SubjectKeyIdentifier. */
-export function readCertificateName(element: BerElement): CertificateName {
+export function readCertificateIdentifier(element: BerElement): CertificateIdentifier {
   if (element.isContext(0)) return { form: 'subject-key-id', keyId: element.octets() };
   return readIssuerAndSerial(element.children());
 }
@@ -49,16 +49,16 @@ export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
 }
 
 /** Whether a recipient entry is for the key of this certificate. */
-export function isRecipient(certificate: X509Certificate, name: CertificateName): boolean {
-  if (name.form === 'issuer-and-serial') return isNamed(certificate, name);
+export function isRecipient(certificate: X509Certificate, name: CertificateIdentifier): boolean {
+  if (name.form === 'issuer-and-serial') return matchesIdentifier(certificate, name);
   return keyIdsOf(certificate).some((keyId) => Buffer.compare(keyId, name.keyId) === 0);
 }
 
 /** Compared octet by octet: the sender copied both from the certificate. */
-export function isNamed(certificate: X509Certificate, name: CertificateName): boolean {
+export function matchesIdentifier(certificate: X509Certificate, name: CertificateIdentifier): boolean {
   if (name.form === 'subject-key-id') {
-    const own = certificate.extensions.subjectKeyId;
-    return own !== null && Buffer.compare(own, name.keyId) === 0;
+    const subjectKeyId = certificate.extensions.subjectKeyId;
+    return subjectKeyId !== null && Buffer.compare(subjectKeyId, name.keyId) === 0;
   }
   return (
     Buffer.compare(certificate.serialOctets, name.serial) === 0 &&

@@ -90,7 +90,7 @@ export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: 
 }
 
 /** The key agreement of a received message. */
-export interface ReadAgreement {
+export interface ReceivedAgreement {
   readonly text: string;
   /** Returns null if the wrapped key fails its integrity check. */
   readonly unwrap: (
@@ -101,7 +101,7 @@ export interface ReadAgreement {
 }
 
 /** Null for an unknown scheme or wrap. Throws Asn1Error. */
-export function readAgreement({ oid, parameters }: AlgorithmIdentifier): ReadAgreement | null {
+export function readAgreement({ oid, parameters }: AlgorithmIdentifier): ReceivedAgreement | null {
   const scheme = SCHEMES[oid];
   if (scheme === undefined || parameters === null) return null;
   const wrap = WRAPS[readAlgorithm(new BerCursor(parameters)).oid];

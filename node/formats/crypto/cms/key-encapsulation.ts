@@ -17,7 +17,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { HashName } from '../key-operations/port.ts';
-import { type CertificateName, readCertificateName } from './issuer-and-serial.ts';
+import { type CertificateIdentifier, readCertificateIdentifier } from './issuer-and-serial.ts';
 import { WRAP_IV, WRAPS } from './key-agreement.ts';
 
 const KEMS: Readonly<Record<string, string>> = {
@@ -62,8 +62,8 @@ export function keyEncapsulation(name: DerNode, key: KeyObject, contentKey: Uint
   return tlv(contextTag(4, true), oid(OID.kemRecipient), info);
 }
 
-export interface ReadEncapsulation {
-  readonly name: CertificateName;
+export interface KemRecipientInfo {
+  readonly name: CertificateIdentifier;
   readonly ciphertext: Uint8Array;
   readonly text: string;
   /** Null if the KDF or key wrap is unsupported. The function returns null if the wrapped key fails its integrity check. */
@@ -71,9 +71,9 @@ export interface ReadEncapsulation {
 }
 
 /** KEMRecipientInfo (RFC 9629 §3). Throws Asn1Error. */
-export function readEncapsulation(fields: BerCursor): ReadEncapsulation {
+export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
   fields.number();
-  const name = readCertificateName(fields.next());
+  const name = readCertificateIdentifier(fields.next());
   const kem = readAlgorithm(fields).oid;
   const ciphertext = fields.octets();
   const hash = KDFS[readAlgorithm(fields).oid];

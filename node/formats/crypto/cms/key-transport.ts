@@ -11,7 +11,7 @@ import { type DerNode, explicit, sequence } from '#node/formats/crypto/asn1/der-
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { HashName, KeyTransport } from '../key-operations/port.ts';
-import { digestNamed, digestOf } from './digest-algorithm.ts';
+import { digestByName, digestOf } from './digest-algorithm.ts';
 
 /** For sending. OAEP uses the same hash for label and mask, as all real clients do. */
 export type SendTransport =
@@ -30,7 +30,7 @@ export function transportIdentifier(transport: SendTransport): DerNode {
   const hash = oaepHashOf(transport);
   if (hash === null) return algorithm(OID.rsaEncryption, 'null');
   if (hash === 'sha1') return algorithm(OID.rsaOaep, sequence());
-  const digest = algorithm(digestNamed(hash).oid, 'null');
+  const digest = algorithm(digestByName(hash).oid, 'null');
   return algorithm(OID.rsaOaep, sequence(explicit(0, digest), explicit(1, algorithm(OID.mgf1, digest))));
 }
 
@@ -49,7 +49,7 @@ export function readTransport({ oid, parameters }: AlgorithmIdentifier): KeyTran
 }
 
 export function transportText(transport: KeyTransport): string {
-  return transport.scheme === 'rsa-pkcs1' ? 'RSA' : `RSA-OAEP with ${digestNamed(transport.hash).text}`;
+  return transport.scheme === 'rsa-pkcs1' ? 'RSA' : `RSA-OAEP with ${digestByName(transport.hash).text}`;
 }
 
 function hashOf(from: BerCursor | undefined): HashName | null {

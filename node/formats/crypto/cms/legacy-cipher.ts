@@ -13,7 +13,7 @@ import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
 
 /** The part of node:crypto's deciphers that is used. `final` throws for wrong padding. */
 export interface Decipher {
-  update(piece: Uint8Array): Uint8Array;
+  update(chunk: Uint8Array): Uint8Array;
   final(): Uint8Array;
 }
 
@@ -75,25 +75,29 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
   const forge = rc2Library();
   const cipher = forge.rc2.createDecryptionCipher(binary(key), bits);
   cipher.start(binary(iv), undefined as never);
-  let held: Buffer = Buffer.alloc(0);
+  let lastBlock: Buffer = Buffer.alloc(0);
   let size = 0;
   return {
-    update: (piece) => {
-      size += piece.length;
-      cipher.update(forge.util.createBuffer(binary(piece)));
-      const plaintext = Buffer.concat([held, Buffer.from(cipher.output.getBytes(), 'latin1')]);
+    update: (chunk) => {
+      size += chunk.length;
+      cipher.update(forge.util.createBuffer(binary(chunk)));
+      const plaintext = Buffer.concat([lastBlock, Buffer.from(cipher.output.getBytes(), 'latin1')]);
       const released = Math.max(0, plaintext.length - RC2_BLOCK_BYTES);
-      held = plaintext.subarray(released);
+      lastBlock = plaintext.subarray(released);
       return plaintext.subarray(0, released);
     },
     final: () => {
-      const padding = held.at(-1) ?? 0;
-      const isValid = padding >= 1 && padding <= RC2_BLOCK_BYTES && held.length === RC2_BLOCK_BYTES;
-      const end = held.length - padding;
-      if (!isValid || size % RC2_BLOCK_BYTES !== 0 || held.subarray(end).some((byte) => byte !== padding)) {
+      const padding = lastBlock.at(-1) ?? 0;
+      const isValid = padding >= 1 && padding <= RC2_BLOCK_BYTES && lastBlock.length === RC2_BLOCK_BYTES;
+      const end = lastBlock.length - padding;
+      if (
+        !isValid ||
+        size % RC2_BLOCK_BYTES !== 0 ||
+        lastBlock.subarray(end).some((byte) => byte !== padding)
+      ) {
         throw new Error('wrong padding');
       }
-      return held.subarray(0, end);
+      return lastBlock.subarray(0, end);
     },
   };
 }
@@ -113,8 +117,8 @@ export function rc4(key: Uint8Array): Decipher {
   }
   let i = 0;
   let j = 0;
-  const update = (piece: Uint8Array) =>
-    piece.map((byte) => {
+  const update = (chunk: Uint8Array) =>
+    chunk.map((byte) => {
       i = (i + 1) & 0xff;
       j = (j + (state[i] as number)) & 0xff;
       swap(i, j);

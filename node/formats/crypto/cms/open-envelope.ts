@@ -16,13 +16,13 @@ import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readType } from './cms-type.ts';
 import {
   type AuthenticatedCipher,
-  type PlainCipher,
-  type ReadCipher,
+  type ReceivedCipher,
   readContentCipher,
+  type UnauthenticatedCipher,
   unsupportedCipherName,
 } from './content-cipher.ts';
 import { keyStrength } from './key-strength.ts';
-import { entryFinder, SEEN_BYTES_MAX, type SeenRecipients } from './recipient-cache.ts';
+import { entryFinder, RECIPIENT_CACHE_BYTES_MAX, type RecipientCache } from './recipient-cache.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
 import { isDiffieHellman, matchRecipient } from './recipient-match.ts';
 
@@ -33,11 +33,11 @@ const ALGORITHM_BYTES_MAX = 4096;
 /** The limit for skipped elements: the originator's certificates and CRLs, and attributes. */
 const SKIPPED_BYTES_MAX = 16 * 1024 * 1024;
 
-export interface Head {
+export interface EnvelopeHeader {
   readonly authenticated: boolean;
   readonly contentType: string;
   /** Null = unknown. */
-  readonly cipher: ReadCipher | null;
+  readonly cipher: ReceivedCipher | null;
   readonly cipherOid: string;
   readonly match: RecipientMatch | null;
   /** No recipient matched, and one uses finite-field Diffie-Hellman, for which Node has no keys. */
@@ -45,7 +45,11 @@ export interface Head {
 }
 
 /** Reads up to the encrypted content. Throws Asn1Error. */
-function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenRecipients = {}): Head {
+function readEnvelopeHeader(
+  stream: BerStream,
+  keys: readonly DecryptionKey[],
+  recipientCache: RecipientCache = {},
+): EnvelopeHeader {
   const type = enterContentInfo(stream);
   if (type !== OID.envelopedData && type !== OID.authEnvelopedData) {
     throw new Asn1Error('malformed', 'not an encrypted message');
@@ -55,7 +59,7 @@ function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenR
   stream.enter(TAG.sequence);
   stream.element(ALGORITHM_BYTES_MAX); // The version is redundant.
   if (stream.peek === contextTag(0, true)) stream.element(SKIPPED_BYTES_MAX);
-  const { match, usesDiffieHellman } = readRecipients(stream, keys, seen);
+  const { match, usesDiffieHellman } = readRecipients(stream, keys, recipientCache);
   stream.enter(TAG.sequence);
   const contentType = readType(stream);
   const algorithm = readAlgorithm(new BerCursor(stream.element(ALGORITHM_BYTES_MAX)));
@@ -69,19 +73,19 @@ function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenR
 function readRecipients(
   stream: BerStream,
   keys: readonly DecryptionKey[],
-  seen: SeenRecipients,
-): Pick<Head, 'match' | 'usesDiffieHellman'> {
+  recipientCache: RecipientCache,
+): Pick<EnvelopeHeader, 'match' | 'usesDiffieHellman'> {
   let match: RecipientMatch | null = null;
   let usesDiffieHellman = false;
-  if (seen.list) stream.pass(seen.list.sizeBytes);
-  for (const raw of seen.list?.entriesFor(keys) ?? entriesIn(stream, seen)) {
+  if (recipientCache.list) stream.pass(recipientCache.list.sizeBytes);
+  for (const raw of recipientCache.list?.entriesFor(keys) ?? entriesIn(stream, recipientCache)) {
     match ??= matchRecipient(raw, keys);
     usesDiffieHellman ||= match === null && isDiffieHellman(raw);
   }
   return { match, usesDiffieHellman: usesDiffieHellman && match === null };
 }
 
-function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Array> {
+function* entriesIn(stream: BerStream, recipientCache: RecipientCache): Generator<Uint8Array> {
   const cached: Uint8Array[] = [];
   const start = stream.offset;
   let sizeBytes = 0;
@@ -90,12 +94,12 @@ function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Arr
     if (count >= RECIPIENTS_MAX) throw new Asn1Error('too-large', 'too many recipients');
     const raw = stream.element(RECIPIENT_BYTES_MAX);
     sizeBytes += raw.length;
-    if (sizeBytes <= SEEN_BYTES_MAX) cached.push(raw);
+    if (sizeBytes <= RECIPIENT_CACHE_BYTES_MAX) cached.push(raw);
     yield raw;
   }
   stream.leave();
-  if (sizeBytes <= SEEN_BYTES_MAX)
-    seen.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(cached) };
+  if (sizeBytes <= RECIPIENT_CACHE_BYTES_MAX)
+    recipientCache.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(cached) };
 }
 
 /** Up to this much plaintext is buffered until its tag is verified; larger content is decrypted twice. */
@@ -107,9 +111,9 @@ export interface OpenRequest {
   /** The keys of one envelope recipient. The first matching RecipientInfo is used. */
   readonly keys: readonly DecryptionKey[];
   /** A cache to share when the message is decrypted for several recipients; initially empty. */
-  readonly seen?: SeenRecipients;
+  readonly seen?: RecipientCache;
   readonly port: UnwrapPort;
-  readonly onContent: (piece: Uint8Array) => void;
+  readonly onContent: (chunk: Uint8Array) => void;
   /** The weak ciphers to accept. */
   readonly weakCiphers: readonly WeakCipher[];
 }
@@ -134,15 +138,15 @@ export interface OpenReport {
 export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
   const stream = new BerStream(request.cms());
   try {
-    const head = readHead(stream, request.keys, request.seen);
-    const refusal = refusalOf(head, request.weakCiphers);
-    if (refusal !== null) return { ...reportOf(head), ...refusal };
-    const { cipher, match } = head as { cipher: ReadCipher; match: RecipientMatch };
+    const header = readEnvelopeHeader(stream, request.keys, request.seen);
+    const refusal = refusalOf(header, request.weakCiphers);
+    if (refusal !== null) return { ...reportOf(header), ...refusal };
+    const { cipher, match } = header as { cipher: ReceivedCipher; match: RecipientMatch };
     const key = await match.contentKey(request.port, cipher.keyBytes);
     const opened = cipher.authenticated
-      ? openAuthenticated(stream, request, cipher, key)
-      : openPlain(stream, request, cipher, key);
-    return { ...reportOf(head), outcome: opened ? 'opened' : 'failed' };
+      ? decryptAuthenticated(stream, request, cipher, key)
+      : decryptUnauthenticated(stream, request, cipher, key);
+    return { ...reportOf(header), outcome: opened ? 'opened' : 'failed' };
   } catch (error) {
     if (!(error instanceof Asn1Error)) throw error;
     return { ...reportOf(null), reason: 'malformed' };
@@ -152,7 +156,7 @@ export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
 }
 
 function refusalOf(
-  { cipher, match, usesDiffieHellman }: Head,
+  { cipher, match, usesDiffieHellman }: EnvelopeHeader,
   weakCiphers: readonly WeakCipher[],
 ): Pick<OpenReport, 'outcome' | 'reason'> | null {
   if (match === null) {
@@ -166,53 +170,58 @@ function refusalOf(
   return { outcome: 'failed', reason: 'weak-cipher' };
 }
 
-function reportOf(head: Head | null): OpenReport {
-  const key = head?.match?.key ?? null;
+function reportOf(header: EnvelopeHeader | null): OpenReport {
+  const key = header?.match?.key ?? null;
   const publicKey = key?.certificate.publicKey ?? null;
   const strength = publicKey === null ? null : keyStrength(publicKey);
   const weak: string[] = [];
-  if (head?.cipher?.strength === 'weak') weak.push(head.cipher.text);
+  if (header?.cipher?.strength === 'weak') weak.push(header.cipher.text);
   if (strength !== null && strength.strength !== 'fine') weak.push(strength.text);
   const algorithms = [
-    head && (head.cipher?.text ?? unsupportedCipherName(head.cipherOid)),
-    head?.usesDiffieHellman ? 'Diffie-Hellman' : head?.match?.text,
+    header && (header.cipher?.text ?? unsupportedCipherName(header.cipherOid)),
+    header?.usesDiffieHellman ? 'Diffie-Hellman' : header?.match?.text,
   ];
   return {
     outcome: 'failed',
     algorithms: algorithms.filter((text): text is string => typeof text === 'string'),
     weak,
-    authenticated: head?.authenticated ?? false,
-    contentType: head?.contentType ?? null,
+    authenticated: header?.authenticated ?? false,
+    contentType: header?.contentType ?? null,
     keyId: key?.keyId ?? null,
     reason: null,
-    unknownMethod: unknownMethodOf(head),
+    unknownMethod: unknownMethodOf(header),
   };
 }
 
-function unknownMethodOf(head: Head | null): string | null {
-  if (head?.usesDiffieHellman) return 'Diffie-Hellman';
-  return head?.match && head.cipher === null ? unsupportedCipherName(head.cipherOid) : null;
+function unknownMethodOf(header: EnvelopeHeader | null): string | null {
+  if (header?.usesDiffieHellman) return 'Diffie-Hellman';
+  return header?.match && header.cipher === null ? unsupportedCipherName(header.cipherOid) : null;
 }
 
 /** [0] IMPLICIT OCTET STRING */
 const ENCRYPTED_CONTENT = contextTag(0, false);
 
-function openPlain(stream: BerStream, request: OpenRequest, cipher: PlainCipher, key: Uint8Array): boolean {
+function decryptUnauthenticated(
+  stream: BerStream,
+  request: OpenRequest,
+  cipher: UnauthenticatedCipher,
+  key: Uint8Array,
+): boolean {
   const decipher = cipher.decipher(key);
   return withUniformFailure(() => {
-    for (const piece of stream.octets(ENCRYPTED_CONTENT)) release(request, decipher.update(piece));
+    for (const chunk of stream.octets(ENCRYPTED_CONTENT)) emitPlaintext(request, decipher.update(chunk));
     stream.leave();
     if (stream.peek === contextTag(1, true)) stream.element(SKIPPED_BYTES_MAX);
     for (let depth = 0; depth < 3; depth++) stream.leave();
     const last = finalOrNull(decipher);
     if (last === null) return false;
-    release(request, last);
+    emitPlaintext(request, last);
     return true;
   });
 }
 
-function release({ onContent }: OpenRequest, piece: Uint8Array): void {
-  if (piece.length > 0) onContent(piece);
+function emitPlaintext({ onContent }: OpenRequest, chunk: Uint8Array): void {
+  if (chunk.length > 0) onContent(chunk);
 }
 
 /** Once the key is in use, a malformed structure must look like any other decryption failure. */
@@ -226,7 +235,7 @@ function finalOrNull(decipher: { final(): Uint8Array }): Uint8Array | null {
   }
 }
 
-interface Tagged {
+interface AuthTrailer {
   readonly additionalData: Uint8Array | null;
   readonly tag: Uint8Array;
 }
@@ -236,24 +245,26 @@ interface Tagged {
  * attributes first as additional data, so they force a second pass. Content too large to buffer is decrypted once more
  * after verification.
  */
-function openAuthenticated(
+function decryptAuthenticated(
   stream: BerStream,
   request: OpenRequest,
   cipher: AuthenticatedCipher,
   key: Uint8Array,
 ): boolean {
   return withUniformFailure(() => {
-    let pass = decryptTagged(stream, cipher, key, null);
+    let pass = decryptAndAuthenticate(stream, cipher, key, null);
     const { additionalData } = pass.tagged;
     if (additionalData !== null)
-      pass = rereadContent(request, (next) => decryptTagged(next, cipher, key, additionalData));
+      pass = rereadContent(request, (next) => decryptAndAuthenticate(next, cipher, key, additionalData));
     if (!pass.isAuthentic) return false;
     if (pass.held !== null) {
-      for (const piece of pass.held) release(request, piece);
+      for (const chunk of pass.held) emitPlaintext(request, chunk);
       return true;
     }
-    const onPiece = (piece: Uint8Array) => release(request, piece);
-    const last = rereadContent(request, (next) => decryptTagged(next, cipher, key, additionalData, onPiece));
+    const onChunk = (chunk: Uint8Array) => emitPlaintext(request, chunk);
+    const last = rereadContent(request, (next) =>
+      decryptAndAuthenticate(next, cipher, key, additionalData, onChunk),
+    );
     if (!last.isAuthentic) throw new Error('the message changed while it was read');
     return true;
   });
@@ -262,45 +273,45 @@ function openAuthenticated(
 function rereadContent<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
   const stream = new BerStream(request.cms());
   try {
-    readHead(stream, [], request.seen);
+    readEnvelopeHeader(stream, [], request.seen);
     return read(stream);
   } finally {
     stream.close();
   }
 }
 
-interface Pass {
+interface DecryptionPass {
   readonly isAuthentic: boolean;
   /** The plaintext, or null if it was too large to buffer or went to `onPiece`. */
   readonly held: readonly Uint8Array[] | null;
-  readonly tagged: Tagged;
+  readonly tagged: AuthTrailer;
 }
 
-function decryptTagged(
+function decryptAndAuthenticate(
   stream: BerStream,
   cipher: AuthenticatedCipher,
   key: Uint8Array,
   additionalData: Uint8Array | null,
-  onPiece?: (piece: Uint8Array) => void,
-): Pass {
+  onChunk?: (chunk: Uint8Array) => void,
+): DecryptionPass {
   const decipher = cipher.decipher(key, additionalData);
-  let buffered: Uint8Array[] | null = onPiece === undefined ? [] : null;
+  let buffered: Uint8Array[] | null = onChunk === undefined ? [] : null;
   let bufferedBytes = 0;
-  for (const piece of stream.octets(ENCRYPTED_CONTENT)) {
-    const open = decipher.update(piece);
-    onPiece?.(open);
+  for (const chunk of stream.octets(ENCRYPTED_CONTENT)) {
+    const open = decipher.update(chunk);
+    onChunk?.(open);
     bufferedBytes += open.length;
     if (bufferedBytes > BUFFERED_BYTES_MAX) buffered = null;
     buffered?.push(open);
   }
   stream.leave();
-  const tagged = readTagged(stream, cipher);
+  const tagged = readAuthTrailer(stream, cipher);
   decipher.setAuthTag(tagged.tag);
   return { isAuthentic: finalOrNull(decipher) !== null, held: buffered, tagged };
 }
 
 /** RFC 5083 §2.1: authAttrs [1], mac, unauthAttrs [2]; the attributes are authenticated as SET OF (§2.2). */
-function readTagged(stream: BerStream, cipher: AuthenticatedCipher): Tagged {
+function readAuthTrailer(stream: BerStream, cipher: AuthenticatedCipher): AuthTrailer {
   let additionalData: Uint8Array | null = null;
   if (stream.peek === contextTag(1, true)) {
     additionalData = stream.element(SKIPPED_BYTES_MAX);

@@ -14,7 +14,7 @@ import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readType } from './cms-type.ts';
 import { digestOf } from './digest-algorithm.ts';
-import { type CertificateName, isNamed } from './issuer-and-serial.ts';
+import { type CertificateIdentifier, matchesIdentifier } from './issuer-and-serial.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
 import { type SignerReport, verifySigner } from './verify-signer.ts';
 
@@ -33,9 +33,9 @@ export interface SignedSource {
   /** The exact first part of a multipart/signed. Absent for application/pkcs7-mime. */
   readonly detached?: Iterable<Uint8Array>;
   /** Receives the embedded content as it is read, before the signature has been verified. */
-  readonly onContent?: (piece: Uint8Array) => void;
+  readonly onContent?: (chunk: Uint8Array) => void;
   /** For signers that do not send their certificate. */
-  readonly findCertificate?: (name: CertificateName) => Uint8Array | null;
+  readonly findCertificate?: (name: CertificateIdentifier) => Uint8Array | null;
   /** Replaces `readCertificate`, for callers that cache certificates. */
   readonly readCertificate?: (der: Uint8Array) => X509Certificate;
 }
@@ -124,10 +124,10 @@ function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): v
   parsed.contentType = readType(stream);
   if (stream.peek !== null) {
     stream.enter(contextTag(0, true));
-    for (const piece of stream.octets()) {
-      parsed.embedded ||= piece.length > 0;
-      if (source.detached === undefined) for (const hash of parsed.digests.values()) hash.update(piece);
-      source.onContent?.(piece);
+    for (const chunk of stream.octets()) {
+      parsed.embedded ||= chunk.length > 0;
+      if (source.detached === undefined) for (const hash of parsed.digests.values()) hash.update(chunk);
+      source.onContent?.(chunk);
     }
     stream.leave();
   }
@@ -140,11 +140,11 @@ function readSets(stream: BerStream, parsed: Parsed): void {
     if (stream.peek !== tag) return;
     stream.enter(tag);
     while (stream.peek !== null) {
-      const isPlain = stream.peek === TAG.sequence; // Attribute certificates and the like have tags of their own.
+      const isStandardType = stream.peek === TAG.sequence; // Attribute certificates and the like have tags of their own.
       const element = stream.element(budget);
       budget -= element.length;
-      if (isPlain && into.length >= max) throw new Asn1Error('too-large', 'too many certificates');
-      if (isPlain) into.push(element);
+      if (isStandardType && into.length >= max) throw new Asn1Error('too-large', 'too many certificates');
+      if (isStandardType) into.push(element);
     }
     stream.leave();
   };
@@ -163,14 +163,18 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   if (source.detached !== undefined && signerInfos.length === 1) {
     hashDetached(source.detached, digests, (signerInfos[0] as SignerInfo).digestAlgorithm.oid);
   }
-  const sent = parsed.certificates.flatMap((der) => readable(source, der) ?? []);
+  const includedCertificates = parsed.certificates.flatMap(
+    (der) => parseCertificateOrNull(source, der) ?? [],
+  );
   const only = signerInfos.length === 1;
   return signerInfos.map((signer) => {
-    const certificate = certificateOf(signer.name, sent, source);
+    const certificate = certificateOf(signer.name, includedCertificates, source);
     const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
     const keyPreference = signer.signed?.encryptionKey ?? null;
     const encryptionCertificate =
-      keyPreference === null ? null : (sent.find((item) => isNamed(item, keyPreference)) ?? null);
+      keyPreference === null
+        ? null
+        : (includedCertificates.find((item) => matchesIdentifier(item, keyPreference)) ?? null);
     return verifySigner({
       signer,
       certificate,
@@ -188,23 +192,23 @@ function hashDetached(content: Iterable<Uint8Array>, digests: Map<string, Hash>,
   digests.clear();
   if (digest === null || digest.strength === 'forbidden') return;
   const hash = createHash(digest.hash);
-  for (const piece of content) hash.update(piece);
+  for (const chunk of content) hash.update(chunk);
   digests.set(oid, hash);
 }
 
 function certificateOf(
-  name: CertificateName,
-  sent: readonly X509Certificate[],
+  name: CertificateIdentifier,
+  includedCertificates: readonly X509Certificate[],
   source: SignedSource,
 ): X509Certificate | null {
-  const found = sent.find((certificate) => isNamed(certificate, name));
+  const found = includedCertificates.find((certificate) => matchesIdentifier(certificate, name));
   if (found !== undefined) return found;
   const der = source.findCertificate?.(name) ?? null;
-  return der === null ? null : readable(source, der);
+  return der === null ? null : parseCertificateOrNull(source, der);
 }
 
 /** Returns null for an unreadable certificate. */
-function readable(source: SignedSource, der: Uint8Array): X509Certificate | null {
+function parseCertificateOrNull(source: SignedSource, der: Uint8Array): X509Certificate | null {
   const certificate = tryParse(() => (source.readCertificate ?? readCertificate)(der));
   return certificate instanceof X509Error ? null : certificate;
 }

@@ -7,10 +7,10 @@ import { keyIdsOf } from './issuer-and-serial.ts';
 import { type DecryptionKey, isDiffieHellman, namesInRecipient } from './recipient-match.ts';
 
 /** About 10,000 RSA-2048 entries. A longer list is not cached. */
-export const SEEN_BYTES_MAX = 4 * 1024 * 1024;
+export const RECIPIENT_CACHE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Shared between all passes over one message. */
-export interface SeenRecipients {
+export interface RecipientCache {
   /** Absent before the first pass, or if the list is too long. */
   list?: { readonly sizeBytes: number; readonly entriesFor: EntryFinder };
 }

@@ -59,7 +59,7 @@ export function recipientInfo(recipient: EnvelopeRecipient, contentKey: Uint8Arr
     case 'ml-kem-512':
     case 'ml-kem-768':
     case 'ml-kem-1024':
-      return keyEncapsulation(recipientName(recipient), key, contentKey);
+      return keyEncapsulation(recipientIdentifier(recipient), key, contentKey);
     default:
       throw new RecipientKeyError(`no encryption to a key of type ${key?.asymmetricKeyType ?? 'unknown'}`);
   }
@@ -70,7 +70,7 @@ function keyIdOf({ certificate, namedBy }: EnvelopeRecipient): Uint8Array | null
 }
 
 /** RecipientIdentifier */
-function recipientName(recipient: EnvelopeRecipient): DerNode {
+function recipientIdentifier(recipient: EnvelopeRecipient): DerNode {
   const keyId = keyIdOf(recipient);
   return keyId === null ? issuerAndSerial(recipient.certificate) : implicit(0, octetString(keyId));
 }
@@ -84,7 +84,7 @@ function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
       : publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: hash }, contentKey);
   return sequence(
     integer(keyIdOf(recipient) === null ? 0 : 2),
-    recipientName(recipient),
+    recipientIdentifier(recipient),
     transportIdentifier(recipient.transport),
     octetString(encrypted),
   );

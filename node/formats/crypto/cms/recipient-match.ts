@@ -12,9 +12,9 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { PrivateKeyOperations } from '../key-operations/port.ts';
 import {
-  type CertificateName,
+  type CertificateIdentifier,
   isRecipient,
-  readCertificateName,
+  readCertificateIdentifier,
   readIssuerAndSerial,
 } from './issuer-and-serial.ts';
 import { readAgreement } from './key-agreement.ts';
@@ -48,8 +48,8 @@ export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]):
 }
 
 /** All identifiers that `matchRecipient` would compare keys with. Throws Asn1Error. */
-export function namesInRecipient(raw: Uint8Array): CertificateName[] {
-  const names: CertificateName[] = [];
+export function namesInRecipient(raw: Uint8Array): CertificateIdentifier[] {
+  const names: CertificateIdentifier[] = [];
   matchBy(raw, (name) => {
     names.push(name);
     return null;
@@ -57,7 +57,7 @@ export function namesInRecipient(raw: Uint8Array): CertificateName[] {
   return names;
 }
 
-type FindKey = (name: CertificateName, types: readonly string[]) => DecryptionKey | null;
+type FindKey = (name: CertificateIdentifier, types: readonly string[]) => DecryptionKey | null;
 
 function matchBy(raw: Uint8Array, findKey: FindKey): RecipientMatch | null {
   const info = readBer(raw);
@@ -69,7 +69,7 @@ function matchBy(raw: Uint8Array, findKey: FindKey): RecipientMatch | null {
 /** KeyTransRecipientInfo (RFC 5652 §6.2.1). */
 function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   fields.number();
-  const key = findKey(readCertificateName(fields.next()), ['rsa']);
+  const key = findKey(readCertificateIdentifier(fields.next()), ['rsa']);
   if (key === null) return null;
   const transport = readTransport(readAlgorithm(fields));
   const ciphertext = fields.octets();
@@ -79,7 +79,10 @@ function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | n
     key,
     text: transportText(transport),
     contentKey: (port, lengthBytes) =>
-      orRandom(() => port.unwrapRsa({ keyId: key.keyId, transport, ciphertext, lengthBytes }), lengthBytes),
+      unwrapOrRandom(
+        () => port.unwrapRsa({ keyId: key.keyId, transport, ciphertext, lengthBytes }),
+        lengthBytes,
+      ),
   };
 }
 
@@ -95,7 +98,10 @@ function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch
     key,
     text,
     contentKey: (port, lengthBytes) =>
-      orRandom(async () => unwrap(await port.decapsulate({ keyId: key.keyId, ciphertext })), lengthBytes),
+      unwrapOrRandom(
+        async () => unwrap(await port.decapsulate({ keyId: key.keyId, ciphertext })),
+        lengthBytes,
+      ),
   };
 }
 
@@ -135,7 +141,7 @@ function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | n
 }
 
 /** KeyAgreeRecipientIdentifier: the sequence, or [0] RecipientKeyIdentifier, whose first field is the identifier. */
-function readRecipientName(element: BerElement): CertificateName {
+function readRecipientName(element: BerElement): CertificateIdentifier {
   if (element.isContext(0)) return { form: 'subject-key-id', keyId: element.children().octets() };
   return readIssuerAndSerial(element.children());
 }
@@ -161,7 +167,7 @@ function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreemen
     key,
     text: scheme.text,
     contentKey: (port, lengthBytes) =>
-      orRandom(async () => {
+      unwrapOrRandom(async () => {
         const secret = await port.deriveSharedSecret({ keyId: key.keyId, peerPublicKey });
         return scheme.unwrap(secret, wrapped, userKeying);
       }, lengthBytes),
@@ -169,7 +175,10 @@ function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreemen
 }
 
 /** Any error that the sender can cause must be indistinguishable from bad padding. */
-async function orRandom(unwrap: () => Promise<Uint8Array | null>, lengthBytes: number): Promise<Uint8Array> {
+async function unwrapOrRandom(
+  unwrap: () => Promise<Uint8Array | null>,
+  lengthBytes: number,
+): Promise<Uint8Array> {
   try {
     const key = await unwrap();
     return key?.length === lengthBytes ? key : randomBytes(lengthBytes);

@@ -9,7 +9,7 @@ import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
 import { POST_QUANTUM } from './capabilities.ts';
-import { transportNamed } from './choose-algorithms.ts';
+import { transportForCapability } from './choose-algorithms.ts';
 import { addedCipher, addedProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
 
@@ -49,7 +49,7 @@ export function knownCapability(nameOrOid: string): AlgorithmIdentifier | null {
 /** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`, or the object identifier if it has no known name. */
 export function capabilityText(capability: AlgorithmIdentifier): string {
   if (capability.oid === OID.rsaOaep) {
-    const transport = transportNamed(capability);
+    const transport = transportForCapability(capability);
     return transport === null ? 'RSA-OAEP' : `RSA-OAEP with SHA-${transport.replace('rsa-oaep-sha', '')}`;
   }
   return (

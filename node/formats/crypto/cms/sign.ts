@@ -27,9 +27,9 @@ import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme, Signer } from '../key-operations/port.ts';
-import { capabilitiesToAnnounce } from './capabilities.ts';
+import { announcedCapabilities } from './capabilities.ts';
 import type { Content } from './content.ts';
-import { digestNamed, WHOLE_DIGEST } from './digest-algorithm.ts';
+import { digestByName, PURE_SCHEME_DIGEST } from './digest-algorithm.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
 
 const attribute = (type: string, value: Der): Buffer => encodeDer(sequence(oid(type), set(value)));
@@ -38,7 +38,7 @@ const DATA_TYPE = attribute(OID.contentType, oid(OID.data));
 /** Built at the first signature, after extensions have been loaded. */
 let capabilities: Buffer | null = null;
 function capabilitiesAttribute(): Buffer {
-  capabilities ??= attribute(OID.smimeCapabilities, capabilitiesToAnnounce());
+  capabilities ??= attribute(OID.smimeCapabilities, announcedCapabilities());
   return capabilities;
 }
 
@@ -83,7 +83,7 @@ export interface SignRequest {
 
 /** `micalg` of multipart/signed (RFC 8551 §3.5.3.2). */
 export function micalgOf(scheme: SignatureScheme): string {
-  return digestNamed(digestHashOf(scheme)).text.toLowerCase();
+  return digestByName(digestHashOf(scheme)).text.toLowerCase();
 }
 
 /**
@@ -95,7 +95,12 @@ export function micalgOf(scheme: SignatureScheme): string {
 export async function signDetached(content: Iterable<Uint8Array>, request: SignRequest): Promise<Buffer> {
   const contentType = request.contentType ?? OID.data;
   const signerInfos = await signContent(content, contentType, request);
-  const body = [...opening(request), sequence(oid(contentType)), certificateSet(request), signerInfos];
+  const body = [
+    ...versionAndDigests(request),
+    sequence(oid(contentType)),
+    certificateSet(request),
+    signerInfos,
+  ];
   return encodeDer(sequence(oid(OID.signedData), explicit(0, sequence(...body))));
 }
 
@@ -113,7 +118,7 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
   const type = encodeDer(oid(contentType));
   const encapBytes = type.length + eContentExplicit.length + eContent.length + content.sizeBytes;
   const encap = headerOf(TAG.sequence, encapBytes);
-  const before = [...opening(request).map(encodeDer), encap, type, eContentExplicit, eContent];
+  const before = [...versionAndDigests(request).map(encodeDer), encap, type, eContentExplicit, eContent];
   const after = [certificateSet(request), signerInfos];
   const bodyBytes = sum(before) + content.sizeBytes + sum(after);
   const body = headerOf(TAG.sequence, bodyBytes);
@@ -135,15 +140,15 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
 const sum = (parts: readonly Der[]): number => parts.reduce((total, part) => total + sizeOf(part), 0);
 
 function digestHashOf(scheme: SignatureScheme): HashName {
-  return 'hash' in scheme ? scheme.hash : WHOLE_DIGEST;
+  return 'hash' in scheme ? scheme.hash : PURE_SCHEME_DIGEST;
 }
 
 /** RFC 5754 §2: parameters of SHA-2 are absent. */
 const digestAlgorithm = (scheme: SignatureScheme): DerNode =>
-  algorithm(digestNamed(digestHashOf(scheme)).oid, 'absent');
+  algorithm(digestByName(digestHashOf(scheme)).oid, 'absent');
 
 /** CMSVersion and digestAlgorithms. Version 3 when the content is not plain data (RFC 5652 §5.1). */
-function opening({ contentType, scheme }: SignRequest): DerNode[] {
+function versionAndDigests({ contentType, scheme }: SignRequest): DerNode[] {
   const version = contentType === undefined || contentType === OID.data ? 1 : 3;
   return [integer(version), set(digestAlgorithm(scheme))];
 }
@@ -161,7 +166,7 @@ async function signContent(
 ): Promise<DerNode> {
   const { certificate, scheme } = request;
   const hash = createHash(digestHashOf(scheme));
-  for (const piece of content) hash.update(piece);
+  for (const chunk of content) hash.update(chunk);
   const attributes = signedAttributes(request, contentType, hash.digest());
   const signature = await request.sign(scheme, attributes);
   // RFC 5652 §5.4: signed under the tag of SET OF, sent as [0] IMPLICIT.

@@ -5,7 +5,11 @@ import { BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/b
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCapabilities } from './capabilities.ts';
-import { type CertificateName, readCertificateName, readIssuerAndSerial } from './issuer-and-serial.ts';
+import {
+  type CertificateIdentifier,
+  readCertificateIdentifier,
+  readIssuerAndSerial,
+} from './issuer-and-serial.ts';
 
 /** Real ones have about eight. */
 const ATTRIBUTES_MAX = 64;
@@ -13,7 +17,7 @@ const ATTRIBUTES_MAX = 64;
 const TIME_STAMPS_MAX = 4;
 
 export interface SignerInfo {
-  readonly name: CertificateName;
+  readonly name: CertificateIdentifier;
   readonly digestAlgorithm: AlgorithmIdentifier;
   readonly signatureAlgorithm: AlgorithmIdentifier;
   readonly signature: Uint8Array;
@@ -31,7 +35,7 @@ export interface SignedAttributes {
   readonly signingTimeMs: number | null;
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
   /** The certificate to encrypt replies to. */
-  readonly encryptionKey: CertificateName | null;
+  readonly encryptionKey: CertificateIdentifier | null;
   /** Hash of the signer's certificate that the signature binds (RFC 5035, RFC 2634). */
   readonly boundCertificate: { readonly hashOid: string; readonly hash: Uint8Array } | null;
 }
@@ -40,7 +44,7 @@ export interface SignedAttributes {
 export function readSignerInfo(raw: Uint8Array): SignerInfo {
   const fields = readBer(raw, TAG.sequence).children();
   fields.number();
-  const name = readCertificateName(fields.next());
+  const name = readCertificateIdentifier(fields.next());
   const digestAlgorithm = readAlgorithm(fields);
   const signedAttributes = fields.optionalContext(0);
   const signatureAlgorithm = readAlgorithm(fields);
@@ -118,14 +122,14 @@ function lenient<T>(value: BerElement | undefined, read: (value: BerElement) => 
 }
 
 /** RFC 8551 §2.5.3: CHOICE of [0] IssuerAndSerialNumber, [1] RecipientKeyIdentifier, [2] SubjectKeyIdentifier. */
-function readKeyPreference(value: BerElement): CertificateName | null {
+function readKeyPreference(value: BerElement): CertificateIdentifier | null {
   if (value.isContext(0)) return readIssuerAndSerial(value.children());
   if (value.isContext(1)) return { form: 'subject-key-id', keyId: value.children().octets() };
   return value.isContext(2) ? { form: 'subject-key-id', keyId: value.octets() } : null;
 }
 
 /** Outlook's own attribute: an IssuerAndSerialNumber without a tag around it. */
-function readMicrosoftPreference(value: BerElement): CertificateName {
+function readMicrosoftPreference(value: BerElement): CertificateIdentifier {
   return readIssuerAndSerial(value.children());
 }
 

@@ -10,7 +10,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readSignatureAlgorithm, verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme } from '../key-operations/port.ts';
-import { brokenDigest, type DigestAlgorithm, digestNamed, digestOf } from './digest-algorithm.ts';
+import { brokenDigest, type DigestAlgorithm, digestByName, digestOf } from './digest-algorithm.ts';
 import { keyStrength, type NamedStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
@@ -20,7 +20,7 @@ export interface CmsSignature extends NamedStrength {
   readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
 }
 
-const never = (): boolean => false;
+const neverValid = (): boolean => false;
 
 const DSA: Readonly<Record<string, HashName | null>> = {
   [OID.dsa]: null, // Uses the digest algorithm's hash.
@@ -32,15 +32,15 @@ const DSA: Readonly<Record<string, HashName | null>> = {
 /** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419. DSA is supported for verification only. */
 function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorithm): CmsSignature {
   const { oid } = algorithm;
-  if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', verify: never };
+  if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
   if (oid in DSA) {
     const hash = DSA[oid] ?? digest.hash;
-    if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: never };
-    return named(`DSA with ${digestNamed(hash).text}`, hash, verifyDsa(hash));
+    if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
+    return named(`DSA with ${digestByName(hash).text}`, hash, verifyDsa(hash));
   }
   const scheme = bareScheme(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
-  if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: never };
-  if (scheme === null) return { text: oid, strength: 'unsupported', verify: never };
+  if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
+  if (scheme === null) return { text: oid, strength: 'unsupported', verify: neverValid };
   const text = schemeText(scheme);
   const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
@@ -58,11 +58,11 @@ function schemeText(scheme: SignatureScheme): string {
   if (scheme.scheme === 'ed25519') return 'Ed25519';
   if (scheme.scheme === 'ml-dsa') return `ML-DSA-${scheme.set}`;
   const name = { 'rsa-pkcs1': 'RSA', 'rsa-pss': 'RSA-PSS', ecdsa: 'ECDSA' }[scheme.scheme];
-  return `${name} with ${digestNamed(scheme.hash).text}`;
+  return `${name} with ${digestByName(scheme.hash).text}`;
 }
 
 function named(text: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
-  return { text, strength: digestNamed(hash).strength, verify: isValid };
+  return { text, strength: digestByName(hash).strength, verify: isValid };
 }
 
 function verifyDsa(hash: HashName): CmsSignature['verify'] {
@@ -114,8 +114,9 @@ export interface SignerCheck {
 export function verifySigner(verification: SignerCheck): SignerReport {
   const { signer, certificate, only } = verification;
   const digest = digestStrength(signer.digestAlgorithm.oid);
-  const known = digestOf(signer.digestAlgorithm.oid);
-  const signature = known === null ? null : readCmsSignature(signer.signatureAlgorithm, known);
+  const digestAlgorithm = digestOf(signer.digestAlgorithm.oid);
+  const signature =
+    digestAlgorithm === null ? null : readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   const key = certificate?.publicKey ?? null;
   const named: NamedStrength[] = [digest];
   if (signature !== null) named.push(signature);
@@ -138,9 +139,10 @@ export function verifySigner(verification: SignerCheck): SignerReport {
 
 function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): SignatureProblem | null {
   const { signer, certificate, digest, contentType } = verification;
-  const known = digestOf(signer.digestAlgorithm.oid);
+  const digestAlgorithm = digestOf(signer.digestAlgorithm.oid);
   if (named.some(({ strength }) => strength === 'forbidden')) return 'forbidden-algorithm';
-  if (named.some(({ strength }) => strength === 'unsupported') || known === null) return 'unsupported';
+  if (named.some(({ strength }) => strength === 'unsupported') || digestAlgorithm === null)
+    return 'unsupported';
   if (certificate === null) return 'signer-certificate-missing';
   const key = certificate.publicKey;
   // A signature without signed attributes is ambiguous, and S/MIME always has them (RFC 8551 §2.5).
@@ -148,14 +150,14 @@ function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): 
   if (digest === null) return 'malformed'; // RFC 5652 §5.1: the algorithm was not announced.
   if (signer.signed.contentType !== contentType) return 'bytes-altered';
   if (Buffer.compare(signer.signed.messageDigest, digest) !== 0) return 'bytes-altered';
-  const signature = readCmsSignature(signer.signatureAlgorithm, known);
+  const signature = readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   if (!signature.verify(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
   if (!bindsCertificate(signer.signed, certificate)) return 'signer-certificate-missing';
-  return DECIDING.some((at) => named[at]?.strength === 'weak') ? 'weak-algorithm' : null;
+  return HASH_INDEXES.some((at) => named[at]?.strength === 'weak') ? 'weak-algorithm' : null;
 }
 
 /** The indexes of the digest and the signature hash. A weak one invalidates the signature, whereas a short key is only reported. */
-const DECIDING = [0, 1] as const;
+const HASH_INDEXES = [0, 1] as const;
 
 /** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */
 function bindsCertificate({ boundCertificate }: SignedAttributes, certificate: X509Certificate): boolean {

@@ -43,7 +43,7 @@ const KEY_BITS: Readonly<Record<number, 128 | 192 | 256>> = {
 
 export const hasNativeAead = (cipher: number, aead: number): boolean => cipher in KEY_BITS && aead in MODES;
 
-interface Stream {
+interface AeadContext {
   readonly cipher: CipherOCBTypes | CipherGCMTypes;
   readonly key: KeyObject;
   nonce(index: number): Buffer;
@@ -51,7 +51,7 @@ interface Stream {
 }
 
 /** §5.13.2: message key and initialization vector from the session key and the packet's salt. */
-function streamOf(head: Uint8Array, salt: Uint8Array, sessionKey: Uint8Array): Stream {
+function deriveContext(head: Uint8Array, salt: Uint8Array, sessionKey: Uint8Array): AeadContext {
   const bits = KEY_BITS[head[1] as number];
   const mode = MODES[head[2] as number];
   if (!bits || !mode || sessionKey.length !== bits / 8)
@@ -75,7 +75,7 @@ function streamOf(head: Uint8Array, salt: Uint8Array, sessionKey: Uint8Array): S
 }
 
 /** The additional data of the final tag, which includes the total plaintext length. */
-function lastInfo({ info }: Stream, plainBytes: number): Buffer {
+function finalAssociatedData({ info }: AeadContext, plainBytes: number): Buffer {
   const total = Buffer.alloc(8);
   total.writeBigUInt64BE(BigInt(plainBytes));
   return Buffer.concat([info, total]);
@@ -90,21 +90,26 @@ export function encryptAead(
 ): Buffer[] {
   const head = Buffer.from([VERSION, cipher, aead, CHUNK_OCTET]);
   const salt = randomBytes(SALT_BYTES);
-  const stream = streamOf(head, salt, sessionKey);
+  const context = deriveContext(head, salt, sessionKey);
   const pieces: Buffer[] = [head, salt];
   const seal = (index: number, chunk: Uint8Array, info: Buffer): void => {
     const options = { authTagLength: TAG_BYTES };
-    const sealing = createCipheriv(stream.cipher as 'aes-256-ocb', stream.key, stream.nonce(index), options);
-    sealing.setAAD(info, { plaintextLength: chunk.length });
-    pieces.push(sealing.update(chunk), sealing.final(), sealing.getAuthTag());
+    const encryptor = createCipheriv(
+      context.cipher as 'aes-256-ocb',
+      context.key,
+      context.nonce(index),
+      options,
+    );
+    encryptor.setAAD(info, { plaintextLength: chunk.length });
+    pieces.push(encryptor.update(chunk), encryptor.final(), encryptor.getAuthTag());
   };
   const chunkBytes = 2 ** (CHUNK_OCTET + 6);
   let index = 0;
   for (let at = 0; at < plain.length; at += chunkBytes) {
-    seal(index, plain.subarray(at, at + chunkBytes), stream.info);
+    seal(index, plain.subarray(at, at + chunkBytes), context.info);
     index += 1;
   }
-  seal(index, new Uint8Array(0), lastInfo(stream, plain.length));
+  seal(index, new Uint8Array(0), finalAssociatedData(context, plain.length));
   return pieces;
 }
 
@@ -116,27 +121,27 @@ export function decryptAead(body: Uint8Array, sessionKey: Uint8Array): Buffer {
   if (head[0] !== VERSION || chunkOctet > CHUNK_OCTET_MAX || body.length < dataAt + TAG_BYTES) {
     throw new Error('malformed encrypted data');
   }
-  const stream = streamOf(head, body.subarray(HEAD_BYTES, dataAt), sessionKey);
+  const context = deriveContext(head, body.subarray(HEAD_BYTES, dataAt), sessionKey);
   const open = (index: number, sealed: Uint8Array, info: Buffer): Buffer => {
     const split = sealed.length - TAG_BYTES;
     if (split < 0) throw new Error('chunk cut off');
     const options = { authTagLength: TAG_BYTES };
-    const opening = createDecipheriv(
-      stream.cipher as 'aes-256-ocb',
-      stream.key,
-      stream.nonce(index),
+    const decryptor = createDecipheriv(
+      context.cipher as 'aes-256-ocb',
+      context.key,
+      context.nonce(index),
       options,
     );
-    opening.setAAD(info, { plaintextLength: split }).setAuthTag(sealed.subarray(split));
-    return Buffer.concat([opening.update(sealed.subarray(0, split)), opening.final()]);
+    decryptor.setAAD(info, { plaintextLength: split }).setAuthTag(sealed.subarray(split));
+    return Buffer.concat([decryptor.update(sealed.subarray(0, split)), decryptor.final()]);
   };
   const end = body.length - TAG_BYTES;
   const sealedBytes = 2 ** (chunkOctet + 6) + TAG_BYTES;
   const chunks: Buffer[] = [];
   for (let at = dataAt; at < end; at += sealedBytes) {
-    chunks.push(open(chunks.length, body.subarray(at, Math.min(at + sealedBytes, end)), stream.info));
+    chunks.push(open(chunks.length, body.subarray(at, Math.min(at + sealedBytes, end)), context.info));
   }
   const plain = Buffer.concat(chunks);
-  open(chunks.length, body.subarray(end), lastInfo(stream, plain.length));
+  open(chunks.length, body.subarray(end), finalAssociatedData(context, plain.length));
   return plain;
 }

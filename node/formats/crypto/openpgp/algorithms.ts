@@ -13,7 +13,7 @@ const RSA_BITS_STRONG = 2048;
  * Lenient settings for reading old mail. Sending uses the library's defaults, which reject DSA, ElGamal and RSA below
  * 2048 bits. SHA-1 signatures are verified, but never reported as 'valid'.
  */
-export const READING: Config = {
+export const LENIENT_CONFIG: Config = {
   ...config,
   rejectPublicKeyAlgorithms: new Set(),
   rejectMessageHashAlgorithms: new Set([enums.hash.md5, enums.hash.ripemd]),
@@ -100,7 +100,7 @@ const CIPHERS_WEAK = new Set(['idea', 'tripledes', 'cast5', 'blowfish']); // RFC
 const AEADS: Readonly<Record<number, string>> = { 1: 'EAX', 2: 'OCB', 3: 'GCM' };
 
 /** `cipher` is openpgp.js's name; `aead` the number in the packet, null for SEIPDv1 (CFB with a SHA-1 of the plaintext). */
-export function contentName(cipher: string, aead: number | null): NamedAlgorithm {
+export function contentCipherName(cipher: string, aead: number | null): NamedAlgorithm {
   const name = CIPHERS[cipher] ?? cipher;
   const mode = aead === null ? 'CFB-MDC' : (AEADS[aead] ?? `AEAD ${aead}`);
   return { name: `${name}-${mode}`, weak: CIPHERS_WEAK.has(cipher) };

@@ -5,7 +5,7 @@
  * forward the key (§5.2.3.19).
  */
 import { enums } from 'openpgp';
-import { READING } from './algorithms.ts';
+import { LENIENT_CONFIG } from './algorithms.ts';
 import { keyIdOf } from './fingerprint.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
 import { bodyOfPacket, joinParts, type KeyPart, keyParts } from './key-parts.ts';
@@ -35,11 +35,14 @@ export async function certifiedKey(
 ): Promise<Uint8Array> {
   const key = await parsedKey(publicKey);
   // The key may have just been created on a clock that is ahead, and a certification must not predate it.
-  const chosen = await certifyingPart(certifier, Math.max(atMs, key.getCreationTime().getTime()));
+  const chosen = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
   const valid = new Set<string>();
   for (const user of key.users) {
     const text = user.userID?.userID;
-    if (text !== undefined && (await user.verify(validationTime(chosen.atMs), READING).catch(() => null)))
+    if (
+      text !== undefined &&
+      (await user.verify(validationTime(chosen.atMs), LENIENT_CONFIG).catch(() => null))
+    )
       valid.add(text);
   }
   const parts = keyParts(publicKey);
@@ -52,7 +55,7 @@ export async function certifiedKey(
       certified.push(part);
       continue;
     }
-    const others = part.signatures.filter((item) => !isBy(item, ourId));
+    const others = part.signatures.filter((item) => !isIssuedBy(item, ourId));
     const isValid = valid.has(Buffer.from(part.body).toString('utf8'));
     const added = isValid ? [await certificationOf(part, primary, chosen, certification)] : [];
     certified.push({ ...part, signatures: [...others, ...added] });
@@ -64,13 +67,13 @@ export async function certifiedKey(
 export const isCertifiedBy = (publicKey: Uint8Array, fingerprint: string): boolean =>
   keyParts(publicKey).some(
     ({ tag, signatures }) =>
-      tag === TAG.userId && signatures.some((signature) => isBy(signature, keyIdOf(fingerprint))),
+      tag === TAG.userId && signatures.some((signature) => isIssuedBy(signature, keyIdOf(fingerprint))),
   );
 
-const isBy = (signature: Uint8Array, keyId: string): boolean =>
+const isIssuedBy = (signature: Uint8Array, keyId: string): boolean =>
   issuersOf(bodyOfPacket(signature)).includes(keyId);
 
-async function certifyingPart(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
+async function primaryKeySigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
   const key = await parsedKey(signer.publicKey);
   const signAtMs = Math.max(atMs, key.getCreationTime().getTime());
   await key.verifyPrimaryKey(new Date(signAtMs)).catch((error: Error) => {
@@ -82,12 +85,12 @@ async function certifyingPart(signer: OpenPgpSigner, atMs: number): Promise<Chos
 async function certificationOf(
   part: KeyPart,
   primary: KeyPart,
-  by: ChosenSigner,
+  issuer: ChosenSigner,
   certification: Certification,
 ): Promise<Buffer> {
-  const { version } = by.packet;
+  const { version } = issuer.packet;
   const data = Buffer.concat([signedKeyOctets(version, primary.body), signedUserIdOctets(part.body)]);
   const kind = certification === 'withdrawn' ? enums.signature.certRevocation : enums.signature.certGeneric;
   const local = certification === 'local' ? [subpacket(SUBPACKET.exportable, Buffer.from([0]), true)] : [];
-  return (await makeSignature(by, kind, data, local)).packet;
+  return (await makeSignature(issuer, kind, data, local)).packet;
 }

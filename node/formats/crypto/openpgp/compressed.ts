@@ -13,7 +13,7 @@ import {
   PacketList,
   SignaturePacket,
 } from 'openpgp';
-import { READING } from './algorithms.ts';
+import { LENIENT_CONFIG } from './algorithms.ts';
 import { allOctets, allPackets, plainOctets } from './packet-list.ts';
 
 /** The decompression budget shared by all layers of a message. Each layer deducts what it used. */
@@ -22,7 +22,7 @@ export interface DecompressionBudget {
 }
 
 /** Replaces the library's compressed data packet while a message is read, and keeps the raw octets. */
-export class CompressedOctets {
+export class RawCompressedPacket {
   static readonly tag = enums.packet.compressedData;
   octets: Uint8Array = new Uint8Array(0);
 
@@ -35,28 +35,28 @@ export class CompressedOctets {
  * Settings for reading a message. A packet class given here overrides the library's own. Malformed packets, such as
  * another recipient's session key, are skipped.
  */
-export const OPENING: Config = {
-  ...READING,
+export const DECRYPT_CONFIG: Config = {
+  ...LENIENT_CONFIG,
   ignoreMalformedPackets: true,
-  additionalAllowedPackets: [CompressedOctets] as unknown as Config['additionalAllowedPackets'],
+  additionalAllowedPackets: [RawCompressedPacket] as unknown as Config['additionalAllowedPackets'],
 };
 
 /** The packets allowed inside: no nested compression or encryption. */
-const INSIDE = {
+const INNER_PACKETS = {
   [LiteralDataPacket.tag]: LiteralDataPacket,
   [OnePassSignaturePacket.tag]: OnePassSignaturePacket,
   [SignaturePacket.tag]: SignaturePacket,
 } as unknown as Map<enums.packet, object>; // The typings say Map, but the library takes an object.
 
 /** The packets in decrypted data. The library drops padding. */
-export async function packetsInside(plain: Uint8Array): Promise<unknown[]> {
-  const allowed = { ...INSIDE, [CompressedOctets.tag]: CompressedOctets };
-  return allPackets(await PacketList.fromBinary(plainOctets(plain), allowed, OPENING));
+export async function parseDecryptedPackets(plain: Uint8Array): Promise<unknown[]> {
+  const allowed = { ...INNER_PACKETS, [RawCompressedPacket.tag]: RawCompressedPacket };
+  return allPackets(await PacketList.fromBinary(plainOctets(plain), allowed, DECRYPT_CONFIG));
 }
 
 /** Rejects when it is malformed or larger than the budget allows. */
-export async function unpacked(
-  { octets }: CompressedOctets,
+export async function decompress(
+  { octets }: RawCompressedPacket,
   budget: DecompressionBudget,
 ): Promise<unknown[]> {
   const body = octets.subarray(1);
@@ -73,10 +73,10 @@ export async function unpacked(
       plain = inflateSync(body, options);
       break;
     default:
-      return unpackedByLibrary(octets, budget);
+      return decompressWithLibrary(octets, budget);
   }
   budget.remainingBytes -= plain.length;
-  return allPackets(await PacketList.fromBinary(plainOctets(plain), INSIDE, READING));
+  return allPackets(await PacketList.fromBinary(plainOctets(plain), INNER_PACKETS, LENIENT_CONFIG));
 }
 
 /** Members of the openpgp.js packet that its typings omit. */
@@ -85,9 +85,9 @@ interface ReadingPacket {
   read(octets: Uint8Array, config: Config): Promise<void>;
 }
 
-async function unpackedByLibrary(octets: Uint8Array, budget: DecompressionBudget): Promise<unknown[]> {
+async function decompressWithLibrary(octets: Uint8Array, budget: DecompressionBudget): Promise<unknown[]> {
   const packet = new CompressedDataPacket() as unknown as ReadingPacket;
-  await packet.read(octets, { ...READING, maxDecompressedMessageSize: budget.remainingBytes });
+  await packet.read(octets, { ...LENIENT_CONFIG, maxDecompressedMessageSize: budget.remainingBytes });
   const packets = await allPackets(packet.packets);
   for (const literal of packets) {
     if (literal instanceof LiteralDataPacket) {

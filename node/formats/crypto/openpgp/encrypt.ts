@@ -7,9 +7,9 @@
 import { createCipheriv, createHash, createSecretKey, randomBytes } from 'node:crypto';
 import { enums, generateSessionKey, type Key, type Subkey } from 'openpgp';
 import { encryptAead } from './aead-data.ts';
-import { contentName, publicKeyName } from './algorithms.ts';
+import { contentCipherName, publicKeyName } from './algorithms.ts';
 import { writeArmour } from './armour.ts';
-import { oncePerMinute, parsedKey, validationTime } from './key-cache.ts';
+import { cachedPerMinute, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { type SessionKey, sessionKeyPacket } from './session-key-packet.ts';
@@ -47,18 +47,23 @@ export async function encryptOpenPgp(request: EncryptionRequest): Promise<Encryp
   if (content.length > MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
   if (recipients.length === 0) throw new OpenPgpError('recipient-key-unusable', 'no recipient');
   const date = validationTime(atMs);
-  const chosen = await Promise.all(recipients.map(({ publicKey }) => encryptionPart(publicKey, date)));
-  const suite = await suiteForAll(chosen, date);
+  const recipientKeys = await Promise.all(
+    recipients.map(({ publicKey }) => chooseEncryptionKey(publicKey, date)),
+  );
+  const suite = await suiteForAll(recipientKeys, date);
   const sessionKey: SessionKey = { ...suite, data: randomBytes(KEY_BYTES[suite.cipher] as number) };
   const packets = await Promise.all(
-    chosen.map(({ part }, i) => wrappedFor(part, sessionKey, recipients[i]?.hidden ?? false)),
+    recipientKeys.map(({ part }, i) => wrapSessionKey(part, sessionKey, recipients[i]?.hidden ?? false)),
   );
   const plain = signer
     ? await signedMessage(await chooseSigner(signer, atMs), content)
     : [literalPacket(content)];
   packets.push(encryptedData(plain, sessionKey));
   sessionKey.data.fill(0);
-  const names = [contentName(suite.name, suite.aead).name, ...chosen.map(({ algorithm }) => algorithm)];
+  const names = [
+    contentCipherName(suite.name, suite.aead).name,
+    ...recipientKeys.map(({ algorithm }) => algorithm),
+  ];
   return {
     message: writeArmour('MESSAGE', Buffer.concat(packets), suite.aead === null),
     algorithms: [...new Set(names)],
@@ -76,7 +81,7 @@ interface Suite extends Omit<SessionKey, 'data'> {
   readonly name: string;
 }
 
-interface EncryptionPart {
+interface EncryptionKeyChoice {
   readonly key: Key;
   readonly part: Key | Subkey;
   readonly algorithm: string;
@@ -84,16 +89,16 @@ interface EncryptionPart {
   readonly suite: Suite;
 }
 
-const partAt = oncePerMinute(async (key, date): Promise<EncryptionPart> => {
+const encryptionKeyAt = cachedPerMinute(async (key, date): Promise<EncryptionKeyChoice> => {
   const part = await key.getEncryptionKey(undefined, date);
   const algorithm = publicKeyName(part.getAlgorithmInfo()).name;
   return { key, part, algorithm, suite: await suiteOf([key], date) };
 });
 
-async function encryptionPart(publicKey: Uint8Array, date: Date): Promise<EncryptionPart> {
+async function chooseEncryptionKey(publicKey: Uint8Array, date: Date): Promise<EncryptionKeyChoice> {
   const key = await parsedKey(publicKey);
   try {
-    return await partAt(key, date);
+    return await encryptionKeyAt(key, date);
   } catch (error) {
     throw unusable(key, error);
   }
@@ -103,12 +108,12 @@ const unusable = (key: Key | Subkey, error: unknown): OpenPgpError =>
   new OpenPgpError('recipient-key-unusable', `${key.getFingerprint()}: ${(error as Error).message}`);
 
 /** A suite that all recipients support. */
-async function suiteForAll(chosen: readonly EncryptionPart[], date: Date): Promise<Suite> {
-  const [first] = chosen as readonly [EncryptionPart];
-  const isSame = chosen.every(
+async function suiteForAll(recipientKeys: readonly EncryptionKeyChoice[], date: Date): Promise<Suite> {
+  const [first] = recipientKeys as readonly [EncryptionKeyChoice];
+  const isSame = recipientKeys.every(
     ({ suite }) => suite.cipher === first.suite.cipher && suite.aead === first.suite.aead,
   );
-  const keys = chosen.map(({ key }) => key);
+  const keys = recipientKeys.map(({ key }) => key);
   return isSame ? first.suite : suiteOf(keys, date);
 }
 
@@ -119,7 +124,7 @@ async function suiteOf(encryptionKeys: Key[], date: Date): Promise<Suite> {
   return { name: algorithm, cipher, aead };
 }
 
-async function wrappedFor(part: Key | Subkey, sessionKey: SessionKey, hidden: boolean): Promise<Buffer> {
+async function wrapSessionKey(part: Key | Subkey, sessionKey: SessionKey, hidden: boolean): Promise<Buffer> {
   try {
     return await sessionKeyPacket(part.keyPacket, sessionKey, hidden);
   } catch (error) {
@@ -135,12 +140,12 @@ function encryptedData(plain: readonly Buffer[], { data, cipher, aead }: Session
   const random = randomBytes(BLOCK_BYTES);
   const hashed = [random, random.subarray(-2), ...plain, Buffer.from([0xc0 | TAG.mdc, 20])];
   const digest = hashed.reduce((hash, piece) => hash.update(piece), createHash('sha1')).digest();
-  const sealing = createCipheriv(
+  const encryptor = createCipheriv(
     `aes-${data.length * 8}-cfb`,
     createSecretKey(data),
     Buffer.alloc(BLOCK_BYTES),
   );
-  return packet(TAG.seipd, Buffer.from([1]), ...[...hashed, digest].map((piece) => sealing.update(piece)));
+  return packet(TAG.seipd, Buffer.from([1]), ...[...hashed, digest].map((piece) => encryptor.update(piece)));
 }
 
 /** OCB is the one AEAD mode that every RFC 9580 program has (§9.6). */

@@ -10,8 +10,8 @@ import { addressOfUserId } from './user-id-address.ts';
 /** `publicKey`: binary transferable public key. Null when it does not name the address. */
 export function keyOfAddress(publicKey: Uint8Array, address: string): Uint8Array | null {
   const matchesAddress = (body: Uint8Array): boolean => {
-    const named = addressOfUserId(Buffer.from(body).toString('utf8'));
-    return named !== null && addressKey(named) === addressKey(address);
+    const userIdAddress = addressOfUserId(Buffer.from(body).toString('utf8'));
+    return userIdAddress !== null && addressKey(userIdAddress) === addressKey(address);
   };
   const parts = keyParts(publicKey).filter(({ tag, body }) => tag !== TAG.userId || matchesAddress(body));
   return parts.some(({ tag }) => tag === TAG.userId) ? joinParts(parts) : null;

@@ -25,7 +25,7 @@ export type InlinePiece =
   /** The block, unchanged. */
   | { readonly kind: 'not-opened'; readonly text: Uint8Array; readonly layers: readonly LayerReport[] };
 
-interface InlineOpening {
+interface InlineResult {
   readonly pieces: readonly InlinePiece[];
   /** One block and nothing else but white space. */
   readonly whole: boolean;
@@ -34,7 +34,7 @@ interface InlineOpening {
 /** `text` is the transfer-decoded body in its own charset. Returns null if it contains no inline PGP. */
 export async function openInline(
   request: Omit<OpenRequest, 'message'> & { readonly text: Uint8Array },
-): Promise<InlineOpening | null> {
+): Promise<InlineResult | null> {
   const text = Buffer.from(request.text.buffer, request.text.byteOffset, request.text.length);
   const blocks = inlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
   const [first] = blocks;
@@ -62,19 +62,19 @@ interface InlineBlock {
   readonly end: number;
 }
 
-const MARK = /^-----BEGIN PGP (MESSAGE|SIGNED MESSAGE)-----[ \t]*\r?$/gm;
+const BEGIN_LINE = /^-----BEGIN PGP (MESSAGE|SIGNED MESSAGE)-----[ \t]*\r?$/gm;
 
 function inlineBlocks(text: string): InlineBlock[] {
   const blocks: InlineBlock[] = [];
-  MARK.lastIndex = 0;
-  for (let mark = MARK.exec(text); mark; mark = MARK.exec(text)) {
-    const cleartext = mark[1] === 'SIGNED MESSAGE';
+  BEGIN_LINE.lastIndex = 0;
+  for (let begin = BEGIN_LINE.exec(text); begin; begin = BEGIN_LINE.exec(text)) {
+    const cleartext = begin[1] === 'SIGNED MESSAGE';
     const endLine = cleartext ? '\n-----END PGP SIGNATURE-----' : '\n-----END PGP MESSAGE-----';
-    const at = text.indexOf(endLine, MARK.lastIndex);
+    const at = text.indexOf(endLine, BEGIN_LINE.lastIndex);
     if (at < 0) break;
     const end = at + endLine.length;
-    blocks.push({ kind: cleartext ? 'cleartext' : 'message', start: mark.index, end });
-    MARK.lastIndex = end;
+    blocks.push({ kind: cleartext ? 'cleartext' : 'message', start: begin.index, end });
+    BEGIN_LINE.lastIndex = end;
   }
   return blocks;
 }
@@ -86,13 +86,13 @@ async function openBlock(
   whole: boolean,
 ): Promise<InlinePiece> {
   if (kind === 'message') {
-    const opening = await openOpenPgp({ ...request, message: text });
-    const layers = opening.layers.map((layer) => (layer.kind === 'signed' ? { ...layer, whole } : layer));
-    if (opening.kind === 'not-opened') return { kind: 'not-opened', text, layers };
+    const result = await openOpenPgp({ ...request, message: text });
+    const layers = result.layers.map((layer) => (layer.kind === 'signed' ? { ...layer, whole } : layer));
+    if (result.kind === 'not-opened') return { kind: 'not-opened', text, layers };
     return {
       kind: 'opened',
-      content: opening.content,
-      fileName: opening.fileName,
+      content: result.content,
+      fileName: result.fileName,
       charset: charsetOf(text),
       layers,
     };

@@ -70,7 +70,7 @@ interface CacheEntry<T> {
  * `find` rejects if no part is usable at the given time. A result is cached only if it is the same at the start and end
  * of the minute, so no key is used after it expires.
  */
-export function oncePerMinute<T extends { readonly part: Key | Subkey }>(
+export function cachedPerMinute<T extends { readonly part: Key | Subkey }>(
   find: (key: Key, date: Date) => Promise<T>,
 ): (key: Key, date: Date) => Promise<T> {
   const cache = new WeakMap<Key, CacheEntry<T>>();

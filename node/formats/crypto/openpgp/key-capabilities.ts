@@ -1,6 +1,6 @@
 /** Whether a key can currently sign and encrypt outgoing mail, and if not, why. */
 import { type Config, config, type Key, type Subkey } from 'openpgp';
-import { publicKeyName, READING } from './algorithms.ts';
+import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
 
 export type Ability =
@@ -20,15 +20,15 @@ export interface KeyAbilities {
 
 type Part = Key | Subkey;
 /** The part of the key that would be used; rejects when there is none. */
-type Choose = (date: Date, settings: Config) => Promise<Part>;
+type SelectKey = (date: Date, settings: Config) => Promise<Part>;
 
 /** Throws `malformed` or `too-large`. */
 export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
   const key = await parsedKey(publicKey);
   const date = validationTime(atMs);
   const expiryTimes = await pastExpiryTimes(key, date);
-  const signing: Choose = (at, settings) => key.getSigningKey(undefined, at, undefined, settings);
-  const encryption: Choose = (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings);
+  const signing: SelectKey = (at, settings) => key.getSigningKey(undefined, at, undefined, settings);
+  const encryption: SelectKey = (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings);
   return {
     sign: await abilityOf(signing, date, expiryTimes),
     encrypt: await abilityOf(encryption, date, expiryTimes),
@@ -54,15 +54,15 @@ export async function abilitiesOfOwnKey(
   };
 }
 
-async function abilityOf(choose: Choose, date: Date, expiryTimes: readonly number[]): Promise<Ability> {
+async function abilityOf(choose: SelectKey, date: Date, expiryTimes: readonly number[]): Promise<Ability> {
   const chosen = (at: Date, settings: Config): Promise<Part | null> => choose(at, settings).catch(() => null);
   if (await chosen(date, config)) return { can: true };
-  const weak = await chosen(date, READING);
+  const weak = await chosen(date, LENIENT_CONFIG);
   if (weak) {
     return { can: false, why: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
   }
   for (const end of expiryTimes) {
-    if (await chosen(new Date(end - 1000), READING)) return { can: false, why: 'ended', atMs: end };
+    if (await chosen(new Date(end - 1000), LENIENT_CONFIG)) return { can: false, why: 'ended', atMs: end };
   }
   return { can: false, why: 'none' };
 }
@@ -70,8 +70,8 @@ async function abilityOf(choose: Choose, date: Date, expiryTimes: readonly numbe
 /** The past expiry times of the key and its subkeys, latest first. */
 async function pastExpiryTimes(key: Key, date: Date): Promise<number[]> {
   const times = await Promise.all([
-    key.getExpirationTime(undefined, READING).catch(() => null),
-    ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, READING).catch(() => null)),
+    key.getExpirationTime(undefined, LENIENT_CONFIG).catch(() => null),
+    ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, LENIENT_CONFIG).catch(() => null)),
   ]);
   const expired = times.flatMap((end) => (end instanceof Date && end <= date ? [end.getTime()] : []));
   return [...new Set(expired)].sort((a, b) => b - a);

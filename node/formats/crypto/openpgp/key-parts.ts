@@ -3,7 +3,7 @@
  * signatures, and verifies self-signatures.
  */
 import { enums, type Key, PacketList, PublicSubkeyPacket, SignaturePacket, UserIDPacket } from 'openpgp';
-import { READING } from './algorithms.ts';
+import { LENIENT_CONFIG } from './algorithms.ts';
 import { plainOctets } from './packet-list.ts';
 import { packetsOf, TAG } from './packets.ts';
 
@@ -16,7 +16,7 @@ export interface KeyPart {
   readonly signatures: Uint8Array[];
 }
 
-const PARTS: readonly number[] = [TAG.publicKey, TAG.userId, TAG.publicSubkey];
+const COMPONENT_TAGS: readonly number[] = [TAG.publicKey, TAG.userId, TAG.publicSubkey];
 
 /** Drops other packets, such as photo ids. Throws `malformed`. */
 export function keyParts(publicKey: Uint8Array): KeyPart[] {
@@ -26,7 +26,7 @@ export function keyParts(publicKey: Uint8Array): KeyPart[] {
     const packet = publicKey.subarray(start, end);
     if (tag === TAG.signature) current?.signatures.push(packet);
     else {
-      const isPart = PARTS.includes(tag);
+      const isPart = COMPONENT_TAGS.includes(tag);
       current = isPart ? { tag, packet, body: publicKey.subarray(body, end), signatures: [] } : null;
       if (current) parts.push(current);
     }
@@ -61,7 +61,7 @@ const { signature: KIND } = enums;
 const CERTIFICATIONS = [KIND.certGeneric, KIND.certPersona, KIND.certCasual, KIND.certPositive];
 
 /** The self-signature types of each part (RFC 9580 §5.2.1). `binds` are those that bind the part to the key. */
-const OWN_KINDS: Readonly<
+const SELF_SIGNATURE_TYPES: Readonly<
   Record<number, { readonly binds: readonly number[]; readonly others: readonly number[] }>
 > = {
   [TAG.publicKey]: { binds: [KIND.key], others: [KIND.keyRevocation] },
@@ -69,20 +69,20 @@ const OWN_KINDS: Readonly<
   [TAG.publicSubkey]: { binds: [KIND.subkeyBinding], others: [KIND.subkeyRevocation] },
 };
 
-export interface OwnSignature {
+export interface SelfSignature {
   /** False for a revocation. */
   readonly binds: boolean;
   readonly madeAtMs: number;
 }
 
 /** Verifies a self-signature over this part as of `date`, or returns null. Never throws on untrusted input. */
-export async function ownSignature(
+export async function verifySelfSignature(
   { keyPacket }: Key,
   part: KeyPart,
   octets: Uint8Array,
   date: Date,
-): Promise<OwnSignature | null> {
-  const kinds = OWN_KINDS[part.tag];
+): Promise<SelfSignature | null> {
+  const kinds = SELF_SIGNATURE_TYPES[part.tag];
   if (!kinds) return null;
   try {
     const signature = await onePacket(octets, SignaturePacket);
@@ -90,7 +90,7 @@ export async function ownSignature(
     const binds = kinds.binds.includes(kind);
     if (!binds && !kinds.others.includes(kind)) return null;
     const signed = { key: keyPacket, ...(await signedComponent(part)) };
-    await signature.verify(keyPacket, kind, signed, date, false, READING);
+    await signature.verify(keyPacket, kind, signed, date, false, LENIENT_CONFIG);
     return { binds, madeAtMs: signature.created?.getTime() ?? 0 };
   } catch {
     return null;

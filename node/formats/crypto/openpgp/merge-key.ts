@@ -7,7 +7,7 @@
 import type { Key } from 'openpgp';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
-import { isSameSignature, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { isSameSignature, joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
@@ -22,38 +22,41 @@ export async function mergeKey(
 ): Promise<Uint8Array | null> {
   const key = await parsedKey(known);
   const parts = keyParts(known);
-  const bound = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(addressIn));
+  const knownAddresses = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(addressIn));
   const date = validationTime(atMs);
   let checked = 0;
   let isNew = false;
   for (const part of keyParts(copy)) {
-    const present = parts.find((item) => isSame(item, part));
+    const existing = parts.find((item) => isSame(item, part));
     if (
-      !present &&
-      (part.tag === TAG.publicKey || (part.tag === TAG.userId && !bound.has(addressIn(part))))
+      !existing &&
+      (part.tag === TAG.publicKey || (part.tag === TAG.userId && !knownAddresses.has(addressIn(part))))
     ) {
       continue;
     }
     const accepted: Uint8Array[] = [];
-    let binds = present !== undefined;
+    let binds = existing !== undefined;
     for (const signature of part.signatures) {
-      if (present?.signatures.some((item) => isSameSignature(item, signature))) continue;
+      if (existing?.signatures.some((item) => isSameSignature(item, signature))) continue;
       checked += 1;
       if (checked > SIGNATURES_MAX) break;
-      const own = await ownSignature(key, part, signature, date);
+      const selfSignature = await verifySelfSignature(key, part, signature, date);
       // Some programs drop a superseded signature, which an old copy must not bring back.
-      if (own && (!own.binds || own.madeAtMs > (await boundSince(key, present, date))))
+      if (
+        selfSignature &&
+        (!selfSignature.binds || selfSignature.madeAtMs > (await latestBindingTime(key, existing, date)))
+      )
         accepted.push(signature);
-      binds ||= own?.binds === true;
+      binds ||= selfSignature?.binds === true;
     }
     if (accepted.length === 0 || !binds) continue;
     isNew = true;
-    if (present) present.signatures.push(...accepted);
+    if (existing) existing.signatures.push(...accepted);
     else parts.push({ ...part, signatures: accepted });
   }
   if (!isNew) return null;
-  const whole = joinParts(inOrder(parts));
-  return whole.length > KEY_BYTES_MAX ? null : whole;
+  const merged = joinParts(inOrder(parts));
+  return merged.length > KEY_BYTES_MAX ? null : merged;
 }
 
 /** Merges a standalone revocation signature. */
@@ -67,11 +70,11 @@ export function withRevocation(
 }
 
 /** The creation time of the part's newest known binding signature. */
-async function boundSince(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
-  const own = (part?.signatures ?? []).map((signature) =>
-    ownSignature(key, part as KeyPart, signature, date),
+async function latestBindingTime(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
+  const selfSignature = (part?.signatures ?? []).map((signature) =>
+    verifySelfSignature(key, part as KeyPart, signature, date),
   );
-  return Math.max(0, ...(await Promise.all(own)).map((item) => (item?.binds ? item.madeAtMs : 0)));
+  return Math.max(0, ...(await Promise.all(selfSignature)).map((item) => (item?.binds ? item.madeAtMs : 0)));
 }
 
 const isSame = (a: KeyPart, b: KeyPart): boolean => a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;

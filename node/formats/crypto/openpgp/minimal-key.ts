@@ -5,7 +5,7 @@
 import { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
-import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
@@ -35,19 +35,20 @@ export function minimalKey(publicKey: Uint8Array, address: string, atMs: number)
 async function makeMinimal(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
   const key = await parsedKey(publicKey);
   const date = validationTime(atMs);
-  const encrypting = await key.getEncryptionKey(undefined, date).catch(() => null);
-  const isWanted = ({ tag, body }: KeyPart): boolean => {
-    if (tag === TAG.publicSubkey) return encrypting !== null && isBody(encrypting.keyPacket, body);
-    const named = addressOfUserId(Buffer.from(body).toString('utf8'));
-    return tag === TAG.userId && named !== null && addressKey(named) === addressKey(address);
+  const encryptionKey = await key.getEncryptionKey(undefined, date).catch(() => null);
+  const isNeeded = ({ tag, body }: KeyPart): boolean => {
+    if (tag === TAG.publicSubkey) return encryptionKey !== null && hasBody(encryptionKey.keyPacket, body);
+    const userIdAddress = addressOfUserId(Buffer.from(body).toString('utf8'));
+    return tag === TAG.userId && userIdAddress !== null && addressKey(userIdAddress) === addressKey(address);
   };
   const [primary, ...others] = keyParts(publicKey);
   const bound: KeyPart[] = [];
-  for (const part of others.filter(isWanted)) {
+  for (const part of others.filter(isNeeded)) {
     let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
     for (const octets of part.signatures) {
-      const own = await ownSignature(key, part, octets, date);
-      if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
+      const selfSignature = await verifySelfSignature(key, part, octets, date);
+      if (selfSignature?.binds && selfSignature.madeAtMs >= (newest?.madeAtMs ?? 0))
+        newest = { octets, madeAtMs: selfSignature.madeAtMs };
     }
     if (newest) bound.push({ ...part, signatures: [newest.octets] });
   }
@@ -56,5 +57,5 @@ async function makeMinimal(publicKey: Uint8Array, address: string, atMs: number)
   return primary && userId && subkey ? joinParts([{ ...primary, signatures: [] }, userId, subkey]) : null;
 }
 
-const isBody = (packet: object, body: Uint8Array): boolean =>
+const hasBody = (packet: object, body: Uint8Array): boolean =>
   Buffer.compare((packet as { write(): Uint8Array }).write(), body) === 0;

@@ -11,18 +11,18 @@ import type { OpenPgpSessionKey, PrivateKeyOperations } from '../key-operations/
 import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
   cipherOfNumber,
-  contentName,
+  contentCipherName,
   type NamedAlgorithm,
   postQuantumName,
   publicKeyName,
 } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
 import {
-  CompressedOctets,
+  DECRYPT_CONFIG,
   type DecompressionBudget,
-  OPENING,
-  packetsInside,
-  unpacked,
+  decompress,
+  parseDecryptedPackets,
+  RawCompressedPacket,
 } from './compressed.ts';
 import { MESSAGE_BYTES_MAX } from './encrypt.ts';
 import { parsedKey } from './key-cache.ts';
@@ -136,7 +136,7 @@ export interface OpenRequest {
   readonly atMs: number;
 }
 
-export type Opening =
+export type DecryptionResult =
   | {
       readonly kind: 'opened';
       readonly content: Uint8Array;
@@ -149,10 +149,10 @@ export type Opening =
 type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
 /** Never throws because of the message. Rejects if the `keys` process is unavailable. */
-export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
-  let read: ReadMessage;
+export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResult> {
+  let read: ParsedMessage;
   try {
-    read = readOnce(request.message);
+    read = parseCached(request.message);
   } catch (error) {
     if (!(error instanceof OpenPgpError)) throw error;
     return notOpened(failedReport(error.message));
@@ -183,19 +183,19 @@ export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
   });
 }
 
-interface ReadMessage {
+interface ParsedMessage {
   readonly binary: Uint8Array;
   readonly parts: EncryptedParts | null;
 }
 
-const readMessages = new WeakMap<Uint8Array, ReadMessage>();
+const parsedMessages = new WeakMap<Uint8Array, ParsedMessage>();
 
-function readOnce(message: Uint8Array): ReadMessage {
-  const known = readMessages.get(message);
+function parseCached(message: Uint8Array): ParsedMessage {
+  const known = parsedMessages.get(message);
   if (known) return known;
   const binary = binaryOf(message);
   const read = { binary, parts: encryptedParts(binary) };
-  readMessages.set(message, read);
+  parsedMessages.set(message, read);
   return read;
 }
 
@@ -218,14 +218,14 @@ interface FoundSessionKeys {
 async function sessionKeys(parts: EncryptedParts, request: OpenRequest): Promise<FoundSessionKeys> {
   const candidates: OpenPgpSessionKey[] = [];
   let recipient: NamedAlgorithm | null = null;
-  for (const own of request.ownKeys) {
-    const key = await parsedKey(own.publicKey);
+  for (const ownKey of request.ownKeys) {
+    const key = await parsedKey(ownKey.publicKey);
     const ids = new Set(key.getKeys().map((part) => part.getKeyID().toHex()));
     const entries = parts.recipients.filter(({ keyId }) => keyId === null || ids.has(keyId));
     if (entries.length === 0) continue;
     const addressed = entries.find(({ keyId }) => keyId !== null);
     const pkesk = Buffer.concat(entries.map((entry) => entry.pkesk));
-    const sessionKey = await request.keys.openPgpSessionKey({ keyId: own.keyId, pkesk });
+    const sessionKey = await request.keys.openPgpSessionKey({ keyId: ownKey.keyId, pkesk });
     if (!sessionKey) continue;
     candidates.push(sessionKey);
     recipient ??= keyName(key, addressed?.keyId ?? null);
@@ -246,13 +246,15 @@ async function decrypted(
 ): Promise<unknown[] | null> {
   try {
     if (parts.data.tag === TAG.seipd && hasNativeAead(parts.cipher ?? 0, parts.aead ?? 0)) {
-      return await packetsInside(decryptAead(bodyOf(binary, parts.data), sessionKey.key));
+      return await parseDecryptedPackets(decryptAead(bodyOf(binary, parts.data), sessionKey.key));
     }
     const data = binary.subarray(parts.data.start); // Otherwise the library would parse every recipient's entry.
-    const message = await readMessage({ binaryMessage: plainOctets(data), config: OPENING });
+    const message = await readMessage({ binaryMessage: plainOctets(data), config: DECRYPT_CONFIG });
     const decrypt = message as unknown as DecryptingMessage;
     const key = { data: Uint8Array.from(sessionKey.key), algorithm: sessionKey.algorithm };
-    return await packetsOfMessage(await decrypt.decrypt(undefined, undefined, [key], undefined, OPENING));
+    return await packetsOfMessage(
+      await decrypt.decrypt(undefined, undefined, [key], undefined, DECRYPT_CONFIG),
+    );
   } catch {
     return null;
   }
@@ -273,10 +275,10 @@ interface DecryptingMessage {
 }
 
 /** Reads a message that is only signed or only compressed. */
-async function openSigned(binary: Uint8Array, request: OpenRequest): Promise<Opening> {
+async function openSigned(binary: Uint8Array, request: OpenRequest): Promise<DecryptionResult> {
   let packets: unknown[];
   try {
-    const message = await readMessage({ binaryMessage: plainOctets(binary), config: OPENING });
+    const message = await readMessage({ binaryMessage: plainOctets(binary), config: DECRYPT_CONFIG });
     packets = await packetsOfMessage(message);
   } catch (error) {
     return notOpened(failedReport((error as Error).message));
@@ -289,15 +291,15 @@ async function readLiteral(
   outer: unknown[],
   request: OpenRequest,
   encrypted: EncryptedReport | null,
-): Promise<Opening> {
+): Promise<DecryptionResult> {
   const layers: LayerReport[] = encrypted ? [encrypted] : [];
-  const failed = (reason: string): Opening =>
+  const failed = (reason: string): DecryptionResult =>
     notOpened({ ...(encrypted ?? failedReport('')), outcome: 'failed', reason });
   const [first] = outer;
-  const compressed = outer.length === 1 && first instanceof CompressedOctets;
+  const compressed = outer.length === 1 && first instanceof RawCompressedPacket;
   let packets = outer;
   try {
-    if (compressed) packets = await unpacked(first, request.budget);
+    if (compressed) packets = await decompress(first, request.budget);
   } catch {
     return failed('malformed inside');
   }
@@ -318,7 +320,7 @@ async function readLiteral(
   return { kind: 'opened', content: data.getBytes(), fileName: data.getFilename(), layers };
 }
 
-const notOpened = (report: LayerReport): Opening => ({ kind: 'not-opened', layers: [report] });
+const notOpened = (report: LayerReport): DecryptionResult => ({ kind: 'not-opened', layers: [report] });
 
 /** The report for a failed decryption. */
 export function failedReport(reason: string): EncryptedReport {
@@ -340,7 +342,7 @@ function reportOf(
   outcome: 'opened' | 'no-key' | 'failed',
 ): EncryptedReport {
   const names = [
-    ...(cipher === null ? [] : [contentName(cipher, parts.aead)]),
+    ...(cipher === null ? [] : [contentCipherName(cipher, parts.aead)]),
     ...(recipient ? [recipient] : []),
   ];
   return {

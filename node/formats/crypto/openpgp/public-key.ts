@@ -5,7 +5,7 @@
  * self-signature counts. Trust is decided elsewhere.
  */
 import type { Key } from 'openpgp';
-import { publicKeyName, READING } from './algorithms.ts';
+import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour, writeArmour } from './armour.ts';
 import { fingerprintOf, keyIdOf } from './fingerprint.ts';
 import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
@@ -74,7 +74,7 @@ export async function importPublicKeys(
   });
   for (const item of found) {
     await attempt(async () => {
-      const publicKey = options.selfSignaturesOnly ? withoutForeignSignatures(item) : item;
+      const publicKey = options.selfSignaturesOnly ? withoutThirdPartySignatures(item) : item;
       keys.push(await describeKey(publicKey, options.atMs));
     });
   }
@@ -127,14 +127,15 @@ async function validityOf(
   key: Key,
   date: Date,
 ): Promise<Pick<OpenPgpKeyDescription, 'expiresAtMs' | 'status' | 'usages'>> {
-  const signing = await key.getSigningKey(undefined, date, undefined, READING).catch(() => null);
+  const signing = await key.getSigningKey(undefined, date, undefined, LENIENT_CONFIG).catch(() => null);
   const encryption = await key.getEncryptionKey(undefined, date).catch(() => null);
-  const ends = [await key.getExpirationTime(undefined, READING)];
-  if (encryption && 'mainKey' in encryption) ends.push(await encryption.getExpirationTime(date, READING));
-  const times = ends.filter((end) => end instanceof Date).map((end) => end.getTime());
+  const expiries = [await key.getExpirationTime(undefined, LENIENT_CONFIG)];
+  if (encryption && 'mainKey' in encryption)
+    expiries.push(await encryption.getExpirationTime(date, LENIENT_CONFIG));
+  const times = expiries.filter((end) => end instanceof Date).map((end) => end.getTime());
   const expiresAtMs = times.length > 0 ? Math.min(...times) : null;
   const usages = [...(signing ? (['sign'] as const) : []), ...(encryption ? (['encrypt'] as const) : [])];
-  if (await key.isRevoked(undefined, undefined, date, READING)) {
+  if (await key.isRevoked(undefined, undefined, date, LENIENT_CONFIG)) {
     return { expiresAtMs, status: 'revoked', usages: [] };
   }
   if (usages.length > 0) return { expiresAtMs, status: 'valid', usages };
@@ -151,16 +152,16 @@ export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
  * Drops third-party signatures without using the library, so a flooded key shrinks before it is parsed. The remaining
  * signatures are verified later.
  */
-function withoutForeignSignatures(publicKey: Uint8Array): Uint8Array {
-  const kept: Uint8Array[] = [];
-  let own = '';
+function withoutThirdPartySignatures(publicKey: Uint8Array): Uint8Array {
+  const packets: Uint8Array[] = [];
+  let primaryKeyId = '';
   for (const { tag, start, body, end } of packetsOf(publicKey)) {
     const content = publicKey.subarray(body, end);
-    if (tag === TAG.publicKey) own = keyIdOf(fingerprintOf(content));
+    if (tag === TAG.publicKey) primaryKeyId = keyIdOf(fingerprintOf(content));
     // Photo ids are never displayed and can be of any size.
     if (tag === TAG.userAttribute) continue;
-    if (tag === TAG.signature && !issuersOf(content).includes(own)) continue;
-    kept.push(publicKey.subarray(start, end));
+    if (tag === TAG.signature && !issuersOf(content).includes(primaryKeyId)) continue;
+    packets.push(publicKey.subarray(start, end));
   }
-  return Buffer.concat(kept);
+  return Buffer.concat(packets);
 }

@@ -6,10 +6,10 @@
  */
 import { enums } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
-import { READING } from './algorithms.ts';
+import { LENIENT_CONFIG } from './algorithms.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
-import { bodyOfPacket, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { bodyOfPacket, joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import {
@@ -52,9 +52,10 @@ export async function withExtendedExpiry(
     let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
     let isRevoked = false;
     for (const octets of part.signatures) {
-      const own = await ownSignature(key, part, octets, validationTime(by.atMs));
-      if (own?.binds === false) isRevoked = true;
-      if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
+      const selfSignature = await verifySelfSignature(key, part, octets, validationTime(by.atMs));
+      if (selfSignature?.binds === false) isRevoked = true;
+      if (selfSignature?.binds && selfSignature.madeAtMs >= (newest?.madeAtMs ?? 0))
+        newest = { octets, madeAtMs: selfSignature.madeAtMs };
     }
     const fields = newest && !isRevoked ? subpacketsOf(bodyOfPacket(newest.octets)).hashed : [];
     if (!newest || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
@@ -63,12 +64,12 @@ export async function withExtendedExpiry(
     }
     const keyBody = part.tag === TAG.publicSubkey ? part.body : primary.body;
     const seconds = secondsOctets(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
-    const kept = fields
+    const copiedSubpackets = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
     const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
     const { packet } = await makeSignature(by, kind, signedOctets(primary, part, by), [
-      ...kept,
+      ...copiedSubpackets,
       subpacket(SUBPACKET.keyExpires, seconds),
     ]);
     // Keep the old signatures: sq validates a signature against the self-signature that was current when it was made.
@@ -110,11 +111,11 @@ export async function keyWithSubkey(
   atMs: number,
 ): Promise<Uint8Array> {
   const { parts, primary, by } = await keyToRenew(signer, atMs);
-  const former = await encryptingSubkeys(signer.publicKey, by.atMs);
+  const previousSubkeys = await encryptingSubkeys(signer.publicKey, by.atMs);
   const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS.superseded]));
   const all: KeyPart[] = [];
   for (const part of parts) {
-    if (part.tag !== TAG.publicSubkey || !former.includes(fingerprintOf(part.body))) {
+    if (part.tag !== TAG.publicSubkey || !previousSubkeys.includes(fingerprintOf(part.body))) {
       all.push(part);
       continue;
     }
@@ -136,8 +137,8 @@ async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<s
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
     const id = keyPacket.getKeyID();
-    const encrypts = await key.getEncryptionKey(id, date, undefined, READING).catch(() => null);
-    if (encrypts && !(await key.getSigningKey(id, date, undefined, READING).catch(() => null)))
+    const encrypts = await key.getEncryptionKey(id, date, undefined, LENIENT_CONFIG).catch(() => null);
+    if (encrypts && !(await key.getSigningKey(id, date, undefined, LENIENT_CONFIG).catch(() => null)))
       found.push(keyPacket.getFingerprint());
   }
   return found;

@@ -113,8 +113,8 @@ function x25519Value(recipient: Uint8Array, { data, cipher, aead }: SessionKey):
   const secret = Buffer.concat([ephemeral, recipient, shared]);
   const wrapKey = hkdfSync('sha256', createSecretKey(secret), new Uint8Array(0), 'OpenPGP X25519', 16);
   const wrapped = wrap(enums.symmetric.aes128, Buffer.from(wrapKey), data);
-  const named = aead === null ? Buffer.from([cipher]) : Buffer.alloc(0);
-  return [ephemeral, Buffer.from([named.length + wrapped.length]), named, wrapped];
+  const cipherOctet = aead === null ? Buffer.from([cipher]) : Buffer.alloc(0);
+  return [ephemeral, Buffer.from([cipherOctet.length + wrapped.length]), cipherOctet, wrapped];
 }
 
 /** §5.1.5 and §11.5, for legacy Curve25519 (RFC 6637). Returns null for other curves and unsupported KDF parameters. */

@@ -30,7 +30,7 @@ export interface ChosenSigner {
  * Larger data is hashed here, so that only its digest goes through the socket. With smaller data, an RSA key can sign
  * in parallel with other keys.
  */
-const THROUGH_SOCKET_MAX = 256 * 1024;
+const PREHASH_THRESHOLD_BYTES = 256 * 1024;
 /** These algorithms always sign the digest, so it can be computed here (RFC 9580 §5.2.3.3 ff.). */
 const SIGN_DIGESTS: ReadonlySet<number> = new Set([
   enums.publicKey.eddsaLegacy,
@@ -56,7 +56,7 @@ export function hashFor(key: AnyKeyPacket): SigningHash {
   return 'sha256';
 }
 
-interface MadeSignature {
+interface SignatureResult {
   /** The signature packet, with its header. */
   readonly packet: Buffer;
   /** Version 6 only. */
@@ -72,7 +72,7 @@ export async function makeSignature(
   kind: enums.signature,
   data: Uint8Array,
   fields: readonly Uint8Array[] = [],
-): Promise<MadeSignature> {
+): Promise<SignatureResult> {
   const isEcdsa = key.algorithm === enums.publicKey.ecdsa;
   if (isEcdsa && data.length > ECDSA_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for ECDSA');
   const v6 = key.version === 6;
@@ -94,7 +94,7 @@ export async function makeSignature(
   trailer.writeUInt32BE(hashed.length, 2);
   const parts = [salt, data, hashed, trailer];
   const digest = parts.reduce((h, part) => h.update(part), createHash(hash)).digest();
-  const prehashed = SIGN_DIGESTS.has(key.algorithm) || (data.length > THROUGH_SOCKET_MAX && !isEcdsa);
+  const prehashed = SIGN_DIGESTS.has(key.algorithm) || (data.length > PREHASH_THRESHOLD_BYTES && !isEcdsa);
   const value = await signer.keys.openPgpSign({
     keyId: signer.keyId,
     fingerprint: key.getFingerprint(),
@@ -110,13 +110,13 @@ export async function makeSignature(
 
 /** A key packet as it is hashed for a signature (RFC 9580 §5.2.4). `version` is the signature's version. */
 export function signedKeyOctets(version: number, body: Uint8Array): Buffer {
-  return Buffer.concat([version === 6 ? lengthAfter(0x9b, body, 4) : lengthAfter(0x99, body, 2), body]);
+  return Buffer.concat([version === 6 ? lengthPrefix(0x9b, body, 4) : lengthPrefix(0x99, body, 2), body]);
 }
 
 export const signedUserIdOctets = (body: Uint8Array): Buffer =>
-  Buffer.concat([lengthAfter(0xb4, body, 4), body]);
+  Buffer.concat([lengthPrefix(0xb4, body, 4), body]);
 
-function lengthAfter(first: number, { length }: Uint8Array, octets: number): Buffer {
+function lengthPrefix(first: number, { length }: Uint8Array, octets: number): Buffer {
   const head = Buffer.alloc(1 + octets);
   head[0] = first;
   head.writeUIntBE(length, 1, octets);

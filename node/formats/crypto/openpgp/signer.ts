@@ -1,11 +1,13 @@
 /** Chooses the part of one of our keys that signs, and makes signed messages (RFC 9580 §5.4 one-pass signature, §5.9 literal data). */
 import { enums } from 'openpgp';
-import { oncePerMinute, parsedKey } from './key-cache.ts';
+import { cachedPerMinute, parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { type ChosenSigner, HASHES, hashFor, makeSignature, type OpenPgpSigner } from './signature-packet.ts';
 
-const signingPart = oncePerMinute(async (key, date) => ({ part: await key.getSigningKey(undefined, date) }));
+const signingPart = cachedPerMinute(async (key, date) => ({
+  part: await key.getSigningKey(undefined, date),
+}));
 
 /**
  * Chooses the key or subkey that is valid for signing, or throws `signing-key-unusable`. A key generated on demand is

@@ -2,14 +2,14 @@
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 
-export interface OneKey {
+export interface TransferableKey {
   readonly isSecret: boolean;
   /** A transferable key (RFC 9580 §10.1, §10.2). */
   readonly octets: Uint8Array;
 }
 
 /** `damage` explains why the data after the last key is unreadable. */
-export function splitKeys(binary: Uint8Array): { keys: OneKey[]; damage: string | null } {
+export function splitKeys(binary: Uint8Array): { keys: TransferableKey[]; damage: string | null } {
   const starts: { at: number; isSecret: boolean }[] = [];
   let end = 0;
   let damage: string | null = null;

@@ -1,6 +1,6 @@
 /** The user ids that a key validly binds, and their strictly parsed addresses. */
 import type { Key } from 'openpgp';
-import { READING } from './algorithms.ts';
+import { LENIENT_CONFIG } from './algorithms.ts';
 import { validationTime } from './key-cache.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
@@ -19,9 +19,9 @@ export async function boundUserIds(key: Key, atMs: number): Promise<BoundUserIds
   const bound: string[] = [];
   for (const user of key.users.slice(0, USER_IDS_MAX)) {
     if (!user.userID) continue;
-    if (await user.verify(date, READING).catch(() => null)) bound.push(user.userID.userID);
+    if (await user.verify(date, LENIENT_CONFIG).catch(() => null)) bound.push(user.userID.userID);
   }
-  const primary = await key.getPrimaryUser(date, undefined, READING).then(
+  const primary = await key.getPrimaryUser(date, undefined, LENIENT_CONFIG).then(
     ({ user }) => user.userID?.userID,
     () => undefined,
   );

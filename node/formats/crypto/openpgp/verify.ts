@@ -7,7 +7,7 @@
  */
 import { createMessage, enums, type Key, LiteralDataPacket, PacketList, SignaturePacket } from 'openpgp';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
-import { hashName, hashStrength, publicKeyName, READING } from './algorithms.ts';
+import { hashName, hashStrength, LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
 import { CLOCK_SKEW_MS, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
@@ -90,7 +90,7 @@ export async function verifySignatures(request: VerificationRequest): Promise<Si
   const algorithms = namesOf(signature, found?.packet.getAlgorithmInfo() ?? null);
   if (!found) return { ...notVerified('signer-key-unknown', whole), ...algorithms };
   const problem =
-    (await mathematicalProblem(signature, found, request)) ??
+    (await cryptographicProblem(signature, found, request)) ??
     (await keyProblem(signature, found.key, request.atMs)) ??
     (hashStrength(signature.hashAlgorithm as number) === 'weak' ? 'weak-algorithm' : null) ??
     (found.trusted ? null : 'not-trusted');
@@ -162,20 +162,20 @@ function namesOf(
 }
 
 /** Forbidden hashes are not even computed. */
-async function mathematicalProblem(
+async function cryptographicProblem(
   signature: SignaturePacket,
   { packet }: FoundKey,
   { literal, detached }: VerificationRequest,
 ): Promise<SignatureProblem | null> {
   if (hashStrength(signature.hashAlgorithm as number) === 'forbidden') return 'forbidden-algorithm';
   const { algorithm, bits = 0 } = packet.getAlgorithmInfo();
-  if (algorithm.startsWith('rsa') && (bits < READING.minRSABits || bits > RSA_BITS_MAX))
+  if (algorithm.startsWith('rsa') && (bits < LENIENT_CONFIG.minRSABits || bits > RSA_BITS_MAX))
     return 'forbidden-algorithm';
   try {
     // Times are checked separately in `keyProblem`, which reports a specific problem for each.
     const noDate = null as unknown as undefined;
     const kind = signature.signatureType as enums.signature;
-    await signature.verify(packet, kind, literal, noDate, detached, READING);
+    await signature.verify(packet, kind, literal, noDate, detached, LENIENT_CONFIG);
     return null;
   } catch (error) {
     const { message } = error as Error;
@@ -196,9 +196,9 @@ async function keyProblem(
   if (created.getTime() > atMs + CLOCK_SKEW_MS) return 'future-dated';
   const expiry = signature.getExpirationTime();
   if (expiry instanceof Date && expiry.getTime() <= atMs) return 'expired';
-  if (await key.isRevoked(undefined, undefined, validationTime(atMs), READING)) return 'revoked';
+  if (await key.isRevoked(undefined, undefined, validationTime(atMs), LENIENT_CONFIG)) return 'revoked';
   const signs = (date: Date): Promise<unknown> =>
-    key.getSigningKey(signature.issuerKeyID, date, undefined, READING);
+    key.getSigningKey(signature.issuerKeyID, date, undefined, LENIENT_CONFIG);
   try {
     await signs(created);
     return null;

@@ -4,14 +4,14 @@
  */
 import { createHash } from 'node:crypto';
 
-const LETTERS = 'ybndrfg8ejkmcpqxot1uwisza345h769'; // Z-Base-32, RFC 6189 §5.1.6.
+const ALPHABET = 'ybndrfg8ejkmcpqxot1uwisza345h769'; // Z-Base-32, RFC 6189 §5.1.6.
 
 export function wkdName(localPart: string): string {
   const lower = localPart.replace(/[A-Z]/g, (letter) => letter.toLowerCase()); // Only ASCII is lower-cased.
   let bits = BigInt(`0x${createHash('sha1').update(lower, 'utf8').digest('hex')}`);
   let name = '';
   for (let i = 0; i < 32; i++) {
-    name = LETTERS[Number(bits & 31n)] + name;
+    name = ALPHABET[Number(bits & 31n)] + name;
     bits >>= 5n;
   }
   return name;

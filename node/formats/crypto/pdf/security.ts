@@ -14,7 +14,7 @@ export type PdfAlgorithm = 'aes-256' | 'aes-128';
 /** ISO 32000-2 §7.6.4.3.3: readers ignore any further bytes. */
 const PASSWORD_BYTES_MAX = 127;
 /** ISO 32000-1 §7.6.3.3: with AES-128, readers ignore any further bytes. */
-const OLD_PASSWORD_BYTES_MAX = 32;
+const AES128_PASSWORD_BYTES_MAX = 32;
 const IV_BYTES = 16;
 /** ISO 32000-2 table 22: print (3, 12), copy (5), read aloud (10); reserved bits as they must be. */
 const PERMISSIONS = -1324;
@@ -126,7 +126,7 @@ const CIPHER_ROUNDS = 20;
 function aes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
   // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
   if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
-  if (password.length > OLD_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
+  if (password.length > AES128_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileId = randomBytes(16);
   const owner = randomBytes(PASSWORD_BYTES);
   const bits = Buffer.alloc(4);

@@ -19,7 +19,7 @@ export function passwordForms(text: string): PasswordForm[] {
   const spellings = [...new Set([text, text.normalize('NFC'), text.normalize('NFD')])];
   return spellings.flatMap((spelling) => [
     { text: spelling, octets: Buffer.from(spelling, 'utf8') },
-    ...[Buffer.from(spelling, 'utf8'), latin1(spelling), westernConsole(spelling)].flatMap((octets) =>
+    ...[Buffer.from(spelling, 'utf8'), latin1(spelling), cp850(spelling)].flatMap((octets) =>
       octets ? [{ text: octets.toString('latin1'), octets }] : [],
     ),
   ]);
@@ -34,7 +34,7 @@ function latin1(text: string): Buffer | null {
 const CP850 =
   'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0';
 
-function westernConsole(text: string): Buffer | null {
+function cp850(text: string): Buffer | null {
   const characters = [...text];
   if (!characters.every((c) => c <= '\x7f' || CP850.includes(c))) return null;
   return Buffer.from(characters.map((c) => (c <= '\x7f' ? c.charCodeAt(0) : 0x80 + CP850.indexOf(c))));

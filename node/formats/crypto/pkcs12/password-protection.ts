@@ -12,16 +12,16 @@ import type { PasswordForm } from './password-encodings.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 /** Limits the CPU time that a malicious file can take to about half a second per derivation. */
-const OLD_ITERATIONS_MAX = 1_000_000;
+const LEGACY_ITERATIONS_MAX = 1_000_000;
 const PBKDF2_ITERATIONS_MAX = 10_000_000;
 
-interface OldCipher {
+interface LegacyCipher {
   readonly cipher: 'rc4' | 'rc2' | 'triple-des';
   readonly keyBytes: number;
 }
 
 /** RFC 7292 appendix C: pbeWithSHAAnd… */
-const OLD: Readonly<Record<string, OldCipher>> = {
+const LEGACY_CIPHERS: Readonly<Record<string, LegacyCipher>> = {
   '1.2.840.113549.1.12.1.1': { cipher: 'rc4', keyBytes: 16 },
   '1.2.840.113549.1.12.1.2': { cipher: 'rc4', keyBytes: 5 },
   '1.2.840.113549.1.12.1.3': { cipher: 'triple-des', keyBytes: 24 },
@@ -53,18 +53,18 @@ export function decryptWithPassword(
 ): Buffer {
   const fields = readBer(parameters ?? new Uint8Array(), TAG.sequence).children();
   if (oid === OID.pbes2) return decryptPbes2(fields, password, ciphertext);
-  const old = OLD[oid];
-  if (!old) throw new Pkcs12Error('unsupported', `encryption ${oid}`);
+  const legacy = LEGACY_CIPHERS[oid];
+  if (!legacy) throw new Pkcs12Error('unsupported', `encryption ${oid}`);
   const salt = fields.octets();
-  const iterations = limited(fields.number(), OLD_ITERATIONS_MAX);
+  const iterations = checkIterations(fields.number(), LEGACY_ITERATIONS_MAX);
   const derive = (purpose: 1 | 2, length: number): Buffer =>
     pkcs12Kdf({ hash: 'sha1', purpose, password: bmpPassword(password.text), salt, iterations, length });
-  const key = derive(KDF_PURPOSE.key, old.keyBytes);
-  if (old.cipher === 'rc4') return Buffer.from(rc4(key).update(ciphertext));
+  const key = derive(KDF_PURPOSE.key, legacy.keyBytes);
+  if (legacy.cipher === 'rc4') return Buffer.from(rc4(key).update(ciphertext));
   const iv = derive(KDF_PURPOSE.iv, 8);
-  if (old.cipher === 'rc2') return unpadded(() => decryptRc2(key, iv, ciphertext));
+  if (legacy.cipher === 'rc2') return decryptOrWrongPassword(() => decryptRc2(key, iv, ciphertext));
   const threeKeys = key.length === 24 ? key : Buffer.concat([key, key.subarray(0, 8)]);
-  return unpadded(() => decryptBlocks('des-ede3-cbc', threeKeys, iv, ciphertext));
+  return decryptOrWrongPassword(() => decryptBlocks('des-ede3-cbc', threeKeys, iv, ciphertext));
 }
 
 /** RFC 2268 in CBC; the effective key size is that of the key. Throws when the padding is wrong. */
@@ -85,7 +85,7 @@ function decryptPbes2(fields: BerCursor, password: PasswordForm, ciphertext: Uin
   if (!cipher) throw new Pkcs12Error('unsupported', `encryption ${scheme.oid}`);
   const key = derivePbkdf2(derivation, password, cipher.keyBytes);
   const iv = readBer(scheme.parameters ?? new Uint8Array(), TAG.octetString).octets();
-  return unpadded(() => decryptBlocks(cipher.name, key, iv, ciphertext));
+  return decryptOrWrongPassword(() => decryptBlocks(cipher.name, key, iv, ciphertext));
 }
 
 /** RFC 8018 §5.2, appendix A.2. */
@@ -93,14 +93,14 @@ function derivePbkdf2(derivation: AlgorithmIdentifier, password: PasswordForm, k
   if (derivation.oid !== OID.pbkdf2) throw new Pkcs12Error('unsupported', `derivation ${derivation.oid}`);
   const fields = readBer(derivation.parameters ?? new Uint8Array(), TAG.sequence).children();
   const salt = fields.octets();
-  const iterations = limited(fields.number(), PBKDF2_ITERATIONS_MAX);
+  const iterations = checkIterations(fields.number(), PBKDF2_ITERATIONS_MAX);
   fields.optional(TAG.integer);
   const prf = fields.atEnd ? 'sha1' : PRFS[readAlgorithm(fields).oid];
   if (!prf) throw new Pkcs12Error('unsupported', 'pseudo-random function of PBKDF2');
   return pbkdf2Sync(password.octets, salt, iterations, keyBytes, prf);
 }
 
-function limited(iterations: number, max: number): number {
+function checkIterations(iterations: number, max: number): number {
   if (iterations < 1 || iterations > max) throw new Pkcs12Error('malformed', `${iterations} iterations`);
   return iterations;
 }
@@ -110,7 +110,7 @@ function decryptBlocks(name: string, key: Uint8Array, iv: Uint8Array, ciphertext
   return Buffer.concat([decipher.update(ciphertext), decipher.final()]);
 }
 
-function unpadded(decrypt: () => Buffer): Buffer {
+function decryptOrWrongPassword(decrypt: () => Buffer): Buffer {
   try {
     return decrypt();
   } catch {
@@ -147,11 +147,11 @@ function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   const diversifier = Buffer.alloc(blockBytes, purpose);
   const input = Buffer.concat([repeated(salt, blockBytes), repeated(password, blockBytes)]);
   const blocks: Buffer[] = [];
-  for (let have = 0; have < length; ) {
+  for (let derivedBytes = 0; derivedBytes < length; ) {
     let block = hash(name, Buffer.concat([diversifier, input]), 'buffer');
     for (let i = 1; i < iterations; i++) block = hash(name, block, 'buffer');
     blocks.push(block);
-    have += block.length;
+    derivedBytes += block.length;
     addToEach(input, repeated(block, blockBytes).subarray(0, blockBytes), blockBytes);
   }
   return Buffer.concat(blocks).subarray(0, length);
@@ -209,12 +209,12 @@ export function verifyMac(macData: BerCursor, content: Uint8Array, password: Pas
   if (!hash) throw new Pkcs12Error('unsupported', `MAC ${algorithm.oid}`);
   // An empty password has two encodings: a lone terminator, or no octets at all.
   const passwords = password.text === '' ? [bmpPassword(''), Buffer.alloc(0)] : [bmpPassword(password.text)];
-  limited(iterations, OLD_ITERATIONS_MAX);
-  return passwords.some((octets) => equals(oldMac({ hash, salt, iterations, password: octets }, content)));
+  checkIterations(iterations, LEGACY_ITERATIONS_MAX);
+  return passwords.some((octets) => equals(pkcs12Mac({ hash, salt, iterations, password: octets }, content)));
 }
 
-export function oldMac(
-  by: {
+export function pkcs12Mac(
+  parameters: {
     readonly hash: { readonly name: Pkcs12Hash; readonly bytes: number };
     readonly salt: Uint8Array;
     readonly iterations: number;
@@ -222,7 +222,7 @@ export function oldMac(
   },
   content: Uint8Array,
 ): Buffer {
-  const { hash, salt, iterations, password } = by;
+  const { hash, salt, iterations, password } = parameters;
   const purpose = KDF_PURPOSE.mac;
   const key = pkcs12Kdf({ hash: hash.name, purpose, password, salt, iterations, length: hash.bytes });
   return createHmac(hash.name, key).update(content).digest();

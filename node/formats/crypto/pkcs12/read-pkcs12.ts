@@ -180,8 +180,8 @@ function matchCertificates({ keys, certificates }: Bags): Pkcs12Content {
     const index = publicKey ? spkis.findIndex((spki) => spki.equals(publicKey)) : -1;
     return { pkcs8, friendlyName, certificate: certificates[index] ?? null };
   });
-  const own = found.flatMap(({ certificate }) => certificate ?? []);
-  return { keys: found, certificates: [...new Set([...own, ...certificates])] };
+  const keyCertificates = found.flatMap(({ certificate }) => certificate ?? []);
+  return { keys: found, certificates: [...new Set([...keyCertificates, ...certificates])] };
 }
 
 /** Returns null if Node cannot parse the key; the importer reports that itself. */

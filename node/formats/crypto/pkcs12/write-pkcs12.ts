@@ -18,7 +18,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { bmpPassword, oldMac } from './password-protection.ts';
+import { bmpPassword, pkcs12Mac } from './password-protection.ts';
 
 /** The same for both derivations, since an attacker would target the weaker one. The whole file takes about 0.1 s. */
 const ITERATIONS = 100_000;
@@ -103,7 +103,7 @@ function passwordCipher(password: string): (plain: Uint8Array) => Encrypted {
 function macOf(safe: Uint8Array, password: string): DerNode {
   const salt = randomBytes(SALT_BYTES);
   const hash = { name: 'sha256', bytes: 32 } as const;
-  const mac = oldMac({ hash, salt, iterations: ITERATIONS, password: bmpPassword(password) }, safe);
+  const mac = pkcs12Mac({ hash, salt, iterations: ITERATIONS, password: bmpPassword(password) }, safe);
   const digestInfo = sequence(algorithm(OID.sha256, 'null'), octetString(mac));
   return sequence(digestInfo, octetString(salt), integer(ITERATIONS));
 }

@@ -3,7 +3,7 @@
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { readCertificate, reading, type X509Certificate } from './certificate.ts';
+import { readCertificate, withX509Errors, type X509Certificate } from './certificate.ts';
 import { tryParse, X509Error } from './x509-error.ts';
 
 const ENTRIES_MAX = 10_000; // A national CA bundle has a few hundred.
@@ -33,13 +33,13 @@ export const readableCertificates = (ders: readonly Uint8Array[]): X509Certifica
 
 /** A certificate begins with a SEQUENCE, a P7B with the object identifier of SignedData. */
 function binaryEntries(octets: Uint8Array): Uint8Array[] {
-  const first = reading('file', () => readBer(octets, TAG.sequence).children().peek);
+  const first = withX509Errors('file', () => readBer(octets, TAG.sequence).children().peek);
   return first === TAG.oid ? p7bEntries(octets) : [octets];
 }
 
 /** RFC 5652 §5.1: the certificates of a SignedData, signers or not. */
 function p7bEntries(octets: Uint8Array): Uint8Array[] {
-  return reading('P7B', () => {
+  return withX509Errors('P7B', () => {
     const contentInfo = readBer(octets, TAG.sequence).children();
     if (contentInfo.oid() !== OID.signedData) throw new X509Error('malformed', 'P7B without certificates');
     const signedData = contentInfo.next().children().sequence();

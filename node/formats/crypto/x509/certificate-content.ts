@@ -44,14 +44,14 @@ interface CertificateContent extends KeyToCertify {
 }
 
 /** Checks the finished content against a profile before it is signed. */
-type FindViolations = (draft: X509Certificate) => string[];
+type FindViolations = (unsigned: X509Certificate) => string[];
 
 /**
  * Issues a certificate below `issuer`: with both key identifiers, and no longer than the issuer is valid.
  *
  * Rejects with X509Error `profile-violation`.
  */
-export async function issueBelow(
+export async function issueSignedBy(
   issuer: X509Certificate,
   content: CertificateContent,
   sign: Signer,

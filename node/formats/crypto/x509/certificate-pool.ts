@@ -15,8 +15,8 @@ export class CertificatePool {
     if (this.#known.has(certificate.sha256)) return;
     this.#known.add(certificate.sha256);
     const { key } = certificate.subject;
-    const same = this.#bySubject.get(key);
-    if (same) same.push(certificate);
+    const sameSubject = this.#bySubject.get(key);
+    if (sameSubject) sameSubject.push(certificate);
     else this.#bySubject.set(key, [certificate]);
   }
 
@@ -25,7 +25,7 @@ export class CertificatePool {
   }
 
   *all(): Iterable<X509Certificate> {
-    for (const same of this.#bySubject.values()) yield* same;
+    for (const sameSubject of this.#bySubject.values()) yield* sameSubject;
   }
 
   named(subjectKey: string): readonly X509Certificate[] {
@@ -34,12 +34,12 @@ export class CertificatePool {
 
   /** All that may have issued this certificate, by name and key identifier. */
   issuersOf({ issuer, extensions }: X509Certificate): readonly X509Certificate[] {
-    const named = this.#bySubject.get(issuer.key) ?? [];
-    const wanted = extensions.authorityKeyId;
-    if (!wanted) return named;
-    return named.filter((candidate) => {
-      const has = candidate.extensions.subjectKeyId;
-      return !has || Buffer.compare(has, wanted) === 0;
+    const candidates = this.#bySubject.get(issuer.key) ?? [];
+    const expected = extensions.authorityKeyId;
+    if (!expected) return candidates;
+    return candidates.filter((candidate) => {
+      const subjectKeyId = candidate.extensions.subjectKeyId;
+      return !subjectKeyId || Buffer.compare(subjectKeyId, expected) === 0;
     });
   }
 }

@@ -20,11 +20,11 @@ const CERTIFICATE_BYTES_MAX = 128 * 1024;
 /** Throws X509Error (`malformed`, `too-large`). `der` must not change afterwards. */
 export function readCertificate(der: Uint8Array): X509Certificate {
   if (der.length > CERTIFICATE_BYTES_MAX) throw new X509Error('too-large', 'the certificate is too large');
-  return reading('certificate', () => new X509Certificate(der));
+  return withX509Errors('certificate', () => new X509Certificate(der));
 }
 
 /** Converts an Asn1Error into an X509Error. */
-export function reading<T>(what: string, read: () => T): T {
+export function withX509Errors<T>(what: string, read: () => T): T {
   try {
     return read();
   } catch (error) {

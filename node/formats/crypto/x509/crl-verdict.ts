@@ -48,23 +48,23 @@ export function crlVerdict(
   certificate: X509Certificate,
   nowMs: number,
 ): CrlVerdict {
-  const lists = known
-    .filter(({ onlyAt }) => onlyAt === null || namesAddress(certificate, onlyAt))
+  const crls = known
+    .filter(({ onlyAt }) => onlyAt === null || hasCrlUrl(certificate, onlyAt))
     .filter(({ crl }) => crl.issuer.key === certificate.issuer.key || crl.scope.indirect);
   let covered = 0;
   let untilMs = Number.POSITIVE_INFINITY;
-  for (const list of lists) {
+  for (const list of crls) {
     // A superseded CRL may list a hold that has since been lifted.
-    if (lists.some((other) => replaces(other, list) || includesDelta(other, list))) continue;
-    const later = lists.find(
-      (other) => isDeltaOf(other, list) && !lists.some((newer) => replaces(newer, other)),
+    if (crls.some((other) => replaces(other, list) || includesDelta(other, list))) continue;
+    const later = crls.find(
+      (other) => isDeltaOf(other, list) && !crls.some((newer) => replaces(newer, other)),
     );
     const { crl } = list;
     const newest = later && isAuthoritative(later.crl, nowMs) ? later.crl : crl;
-    const change = later?.crl.find(certificate) ?? null;
+    const deltaEntry = later?.crl.find(certificate) ?? null;
     // A hold that an outdated delta CRL lifts may have been reinstated.
-    const isKnown = change?.kind === 'revoked' || newest !== crl;
-    const entry = (isKnown ? change : null) ?? crl.find(certificate);
+    const deltaApplies = deltaEntry?.kind === 'revoked' || newest !== crl;
+    const entry = (deltaApplies ? deltaEntry : null) ?? crl.find(certificate);
     if (entry?.kind === 'revoked') return entry;
     // §6.3.3 a: a current delta CRL brings an expired complete CRL up to date.
     if (crl.deltaBase !== null || !isAuthoritative(newest, nowMs)) continue;
@@ -81,7 +81,7 @@ function isAuthoritative({ scope, thisUpdateMs, nextUpdateMs }: Crl, nowMs: numb
   return isCurrent && (scope.users || scope.authorities);
 }
 
-function namesAddress({ extensions }: X509Certificate, url: string): boolean {
+function hasCrlUrl({ extensions }: X509Certificate, url: string): boolean {
   return extensions.crlUrls.includes(url) || extensions.deltaUrls.includes(url);
 }
 
@@ -99,16 +99,16 @@ function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
 }
 
 /** Whether `changes` is a newer delta CRL whose base is no newer than `complete`. */
-function isDeltaOf(changes: VerifiedCrl, complete: VerifiedCrl): boolean {
-  const { deltaBase, number } = changes.crl;
-  if (deltaBase === null || complete.crl.deltaBase !== null || !hasSameScope(changes, complete)) return false;
+function isDeltaOf(delta: VerifiedCrl, complete: VerifiedCrl): boolean {
+  const { deltaBase, number } = delta.crl;
+  if (deltaBase === null || complete.crl.deltaBase !== null || !hasSameScope(delta, complete)) return false;
   return deltaBase <= (complete.crl.number ?? -1n) && (number ?? 0n) > (complete.crl.number ?? 0n);
 }
 
 /** A complete CRL that is at least as new as a delta CRL already includes it. */
-function includesDelta(complete: VerifiedCrl, changes: VerifiedCrl): boolean {
-  if (changes.crl.deltaBase === null || complete.crl.deltaBase !== null) return false;
-  return hasSameScope(changes, complete) && (complete.crl.number ?? -1n) >= (changes.crl.number ?? 0n);
+function includesDelta(complete: VerifiedCrl, delta: VerifiedCrl): boolean {
+  if (delta.crl.deltaBase === null || complete.crl.deltaBase !== null) return false;
+  return hasSameScope(delta, complete) && (complete.crl.number ?? -1n) >= (delta.crl.number ?? 0n);
 }
 
 /** RFC 5280 §6.3.3 b: the revocation reasons that this CRL covers for this certificate. */

@@ -12,7 +12,7 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { reading, type X509Certificate } from './certificate.ts';
+import { withX509Errors, type X509Certificate } from './certificate.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { ALL_REASONS, type PointName, readPointName, readReasons } from './distribution-point.ts';
 import { extensionsIn, pointUrls } from './extensions.ts';
@@ -29,7 +29,7 @@ import { malformed, X509Error } from './x509-error.ts';
 
 const PROBES_PER_ENTRY_MAX = 32; // A half-full table needs one or two.
 const PRIME = 0x01000193;
-const secret = randomInt(2 ** 32);
+const hashSeed = randomInt(2 ** 32);
 /** The encoding of an extension's critical flag. The same octets may also occur elsewhere by chance. */
 const CRITICAL = Buffer.from([TAG.boolean, 1, 0xff]);
 
@@ -99,7 +99,7 @@ function isCritical(der: Uint8Array, entry: number): boolean {
 }
 
 function hashOf(octets: Uint8Array, start: number, end: number): number {
-  let hash = secret;
+  let hash = hashSeed;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ octets[i]!, PRIME);
   hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b);
   return (hash ^ (hash >>> 13)) >>> 0;
@@ -186,7 +186,7 @@ export type CrlEntry =
 /** Throws X509Error. `der` must not change afterwards. */
 export function readCrl(der: Uint8Array): Crl {
   if (der.length > CRL_BYTES_MAX) throw new X509Error('too-large', 'the CRL is too large');
-  return reading('CRL', () => new Crl(der));
+  return withX509Errors('CRL', () => new Crl(der));
 }
 
 export class Crl {
@@ -245,8 +245,8 @@ export class Crl {
     this.#byIssuer = byIssuer?.offsets ?? null;
     this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
     // RFC 5280 §5.3: a CRL with an unknown critical entry extension cannot prove that any certificate is good.
-    const isUnclear = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
-    this.scope = isUnclear ? { ...read.scope, users: false, authorities: false } : read.scope;
+    const hasUnknownExtension = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
+    this.scope = hasUnknownExtension ? { ...read.scope, users: false, authorities: false } : read.scope;
   }
 
   get entryCount(): number {

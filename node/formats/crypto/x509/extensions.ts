@@ -157,9 +157,9 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
       const description = descriptions.sequence();
       return { method: description.oid(), location: readGeneralName(description.next()) };
     });
-    const urls = (wanted: string): string[] =>
+    const urls = (expected: string): string[] =>
       accesses.flatMap(({ method, location }) =>
-        method === wanted && location.kind === 'uri' ? [location.value] : [],
+        method === expected && location.kind === 'uri' ? [location.value] : [],
       );
     into.ocspUrls = urls(OID.ocsp);
     into.issuerUrls = urls(OID.caIssuers);

@@ -13,9 +13,9 @@ import type { X509Certificate } from './certificate.ts';
 import {
   distributionPoint,
   extension,
-  issueBelow,
   issuerAccess,
   issueSelfSigned,
+  issueSignedBy,
   type KeyToCertify,
   usageBits,
 } from './certificate-content.ts';
@@ -54,7 +54,9 @@ export async function issueSubordinate(request: SubordinateRequest, sign: Signer
     ...issuerAccess({ issuerUrl }),
   ];
   const content = { ...request, subject: nameOfAuthority(request), extensions };
-  return issueBelow(issuer, content, sign, (draft) => subordinateProfileViolations(draft, issuer, purpose));
+  return issueSignedBy(issuer, content, sign, (unsigned) =>
+    subordinateProfileViolations(unsigned, issuer, purpose),
+  );
 }
 
 /** Restricts a CA to its purpose, with a path length of zero. */

@@ -20,15 +20,15 @@ import type { X509Certificate } from './certificate.ts';
 import {
   distributionPoint,
   extension,
-  issueBelow,
   issuerAccess,
+  issueSignedBy,
   type KeyToCertify,
   usageBits,
 } from './certificate-content.ts';
 import { type NameAttribute, writeName } from './distinguished-name.ts';
 import type { KeyUsageBit } from './extensions.ts';
 import { mailProfileViolations } from './mail-profile.ts';
-import { exchangeBit } from './profile-rules.ts';
+import { encryptionUsageBit } from './profile-rules.ts';
 import { MAIL_POLICIES } from './subject-profile.ts';
 
 /** The organisation named in its users' certificates (S/MIME BR §7.1.4.2.4). */
@@ -81,12 +81,14 @@ export async function issueMailCertificate(
     ...(usage === 'sign' ? [] : [extension(OID.smimeCapabilities, CAPABILITIES)]),
   ];
   const content = { ...request, subject: writeName(name), extensions };
-  return issueBelow(issuer, content, sign, (draft) => mailProfileViolations(draft, issuer, atMs));
+  return issueSignedBy(issuer, content, sign, (unsigned) => mailProfileViolations(unsigned, issuer, atMs));
 }
 
 /** Key separation: each certificate allows only its own usage. */
 function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
-  const exchange = exchangeBit(createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }));
+  const exchange = encryptionUsageBit(
+    createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }),
+  );
   if (usage === 'sign') return ['digitalSignature'];
   return usage === 'encrypt' ? [exchange] : ['digitalSignature', exchange];
 }

@@ -18,8 +18,8 @@ import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
   extension,
-  issueBelow,
   issueSelfSigned,
+  issueSignedBy,
   type KeyToCertify,
   usageBits,
 } from './certificate-content.ts';
@@ -61,7 +61,7 @@ export async function issueNodeCertificate(
   ];
   const named = commonName === null ? [] : [{ oid: OID.commonName, value: commonName }];
   const subject = writeName([ORGANIZATION, ...named]);
-  return issueBelow(issuer, { ...request, subject, extensions }, sign, () => []);
+  return issueSignedBy(issuer, { ...request, subject, extensions }, sign, () => []);
 }
 
 /** RFC 5280 §4.2.1.6: dNSName [2] or iPAddress [7]. */

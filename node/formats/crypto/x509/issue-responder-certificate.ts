@@ -6,11 +6,11 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { nothing, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { asn1Null, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extension, issueBelow, type KeyToCertify, usageBits } from './certificate-content.ts';
+import { extension, issueSignedBy, type KeyToCertify, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 import { violated } from './profile-rules.ts';
 
@@ -32,10 +32,10 @@ export async function issueResponderCertificate(
     extension(OID.basicConstraints, sequence(), 'critical'),
     extension(OID.keyUsage, usageBits('digitalSignature'), 'critical'),
     extension(OID.extendedKeyUsage, sequence(oid(OID.ocspSigning))),
-    extension(OID.ocspNoCheck, nothing()),
+    extension(OID.ocspNoCheck, asn1Null()),
   ];
   const subject = writeName([{ oid: OID.commonName, value: commonName }]);
-  return issueBelow(issuer, { ...request, subject, extensions }, sign, responderProfileViolations);
+  return issueSignedBy(issuer, { ...request, subject, extensions }, sign, responderProfileViolations);
 }
 
 function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X509Certificate): string[] {

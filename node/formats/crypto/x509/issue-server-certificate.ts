@@ -13,8 +13,8 @@ import type { X509Certificate } from './certificate.ts';
 import {
   distributionPoint,
   extension,
-  issueBelow,
   issuerAccess,
+  issueSignedBy,
   type KeyToCertify,
   usageBits,
 } from './certificate-content.ts';
@@ -60,7 +60,7 @@ export async function issueServerCertificate(
     ...issuerAccess({ issuerUrl }),
   ];
   const content = { ...request, subject: writeName(commonNameOf(hostname)), extensions };
-  return issueBelow(issuer, content, sign, (certificate) => tlsProfileViolations(certificate, use));
+  return issueSignedBy(issuer, content, sign, (certificate) => tlsProfileViolations(certificate, use));
 }
 
 function tlsProfileViolations(

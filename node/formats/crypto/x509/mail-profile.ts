@@ -10,7 +10,7 @@ import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from './certificate.ts';
 import { extensionsIn, type KeyUsageBit } from './extensions.ts';
 import { addressesOf } from './mail-usage.ts';
-import { commonViolations, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
+import { commonViolations, encryptionUsageBit, sameKeyId, violated } from './profile-rules.ts';
 import { MAIL_POLICIES, subjectKindOf, subjectViolations } from './subject-profile.ts';
 
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
@@ -78,15 +78,15 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
 function flagViolations(certificate: X509Certificate): string[] {
   const flags = extensionFlags(certificate);
   const hasEmptySubject = certificate.subject.relative.length === 0;
-  const wanted: Readonly<Record<string, boolean | null>> = {
+  const expected: Readonly<Record<string, boolean | null>> = {
     ...CRITICAL,
     [OID.subjectAltName]: hasEmptySubject,
   };
-  const known = [...flags].filter(([type]) => Object.hasOwn(wanted, type));
+  const known = [...flags].filter(([type]) => Object.hasOwn(expected, type));
   return violated([
     [known.length === flags.size, 'an extension that the profile does not know'],
     [
-      known.every(([type, critical]) => wanted[type] === null || wanted[type] === critical),
+      known.every(([type, critical]) => expected[type] === null || expected[type] === critical),
       'an extension that must not be critical, or has to be',
     ],
   ]);
@@ -95,7 +95,7 @@ function flagViolations(certificate: X509Certificate): string[] {
 /** §7.1.2.3 e: the required and permitted usages for each key type; RFC 9881 §5 and RFC 9935 §5 for post-quantum keys. */
 function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
   const type = publicKey?.asymmetricKeyType ?? '';
-  const exchange = exchangeBit(publicKey);
+  const exchange = encryptionUsageBit(publicKey);
   const bits = [...(extensions.keyUsage ?? [])];
   const allowed: readonly KeyUsageBit[] = [
     ...(type.startsWith('ml-kem') ? [] : (['digitalSignature', 'nonRepudiation'] as const)),

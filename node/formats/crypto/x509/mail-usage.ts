@@ -62,8 +62,8 @@ export function addressesOf(certificate: X509Certificate): string[] {
 }
 
 export function bindsAddress(certificate: X509Certificate, canonicalAddress: string): boolean {
-  const wanted = addressKey(canonicalAddress);
-  return addressesOf(certificate).some((address) => addressKey(address) === wanted);
+  const expected = addressKey(canonicalAddress);
+  return addressesOf(certificate).some((address) => addressKey(address) === expected);
 }
 
 function rfc822Address(value: string): string | null {

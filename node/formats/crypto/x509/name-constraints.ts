@@ -85,16 +85,20 @@ function mailWithin(mailbox: string, base: string): Within {
 }
 
 function hostWithin(host: string, base: string): boolean {
-  const wanted = base.toLowerCase();
-  return wanted.startsWith('.') ? host.endsWith(wanted) && host.length > wanted.length : host === wanted;
+  const expected = base.toLowerCase();
+  return expected.startsWith('.')
+    ? host.endsWith(expected) && host.length > expected.length
+    : host === expected;
 }
 
 /** Matches the name and its subdomains. A leading period is tolerated, as in other implementations. */
 function dnsWithin(dnsName: string, base: string): boolean {
   const name = dnsName.toLowerCase();
-  const wanted = base.toLowerCase();
-  if (wanted === '') return true;
-  return wanted.startsWith('.') ? name.endsWith(wanted) : name === wanted || name.endsWith(`.${wanted}`);
+  const expected = base.toLowerCase();
+  if (expected === '') return true;
+  return expected.startsWith('.')
+    ? name.endsWith(expected)
+    : name === expected || name.endsWith(`.${expected}`);
 }
 
 /** Where URIs are constrained, one without a domain name as its host is rejected (RFC 5280 §4.2.1.10). */

@@ -14,7 +14,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { keyBitsOf, reading, type X509Certificate } from './certificate.ts';
+import { keyBitsOf, withX509Errors, type X509Certificate } from './certificate.ts';
 import { extensionsIn } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 
@@ -35,7 +35,7 @@ export function writeOcspRequest(id: CertificateId, nonce: Uint8Array | null): B
 
 /** Throws X509Error. A signature on the request is ignored. */
 export function readOcspRequest(der: Uint8Array): OcspRequest {
-  return reading('OCSP request', () => {
+  return withX509Errors('OCSP request', () => {
     const outer = readBer(der, TAG.sequence).children();
     const fields = outer.sequence();
     outer.optionalContext(0);

@@ -4,6 +4,7 @@
  */
 import { createHash, type KeyObject, sign } from 'node:crypto';
 import {
+  asn1Null,
   bitString,
   type DerNode,
   encodeDer,
@@ -11,7 +12,6 @@ import {
   explicit,
   generalizedTime,
   implicit,
-  nothing,
   octetString,
   oid,
   sequence,
@@ -78,7 +78,7 @@ export function writeOcspResponse(
 }
 
 function writeStatus(status: OcspCertStatus): DerNode {
-  if (status.kind !== 'revoked') return implicit(status.kind === 'good' ? 0 : 2, nothing());
+  if (status.kind !== 'revoked') return implicit(status.kind === 'good' ? 0 : 2, asn1Null());
   const { atMs, reason } = status;
   const reasonField = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonNumber(reason)))];
   return implicit(1, sequence(generalizedTime(atMs), ...reasonField));

@@ -5,7 +5,7 @@ import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts
 import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { keyBitsOf, readCertificate, reading, type X509Certificate } from './certificate.ts';
+import { keyBitsOf, readCertificate, withX509Errors, type X509Certificate } from './certificate.ts';
 import { reasonOf } from './crl.ts';
 import { readName } from './distinguished-name.ts';
 import { extensionsIn } from './extensions.ts';
@@ -53,7 +53,7 @@ export interface OcspResponse {
 
 /** Returns the status as a string if the response is unsuccessful. Throws X509Error. */
 export function readOcspResponse(der: Uint8Array): OcspResponse | string {
-  return reading('OCSP response', () => {
+  return withX509Errors('OCSP response', () => {
     const outer = readBer(der, TAG.sequence).children();
     const status = outer.next(TAG.enumerated).number();
     if (status !== 0) return STATUS[status] ?? `status ${status}`;
@@ -67,11 +67,11 @@ function readBasic(fields: BerCursor): OcspResponse {
   const data = fields.next(TAG.sequence);
   const algorithm = readSignatureAlgorithm(readAlgorithm(fields));
   const signature = fields.bits().bytes;
-  const sent = fields.optionalContext(0)?.children().sequence();
+  const includedCertificates = fields.optionalContext(0)?.children().sequence();
   fields.finish();
   const certificates: X509Certificate[] = [];
-  while (sent && !sent.atEnd) {
-    certificates.push(readCertificate(Uint8Array.from(sent.next(TAG.sequence).raw)));
+  while (includedCertificates && !includedCertificates.atEnd) {
+    certificates.push(readCertificate(Uint8Array.from(includedCertificates.next(TAG.sequence).raw)));
     if (certificates.length > CERTIFICATES_MAX) throw malformed('too many certificates');
   }
   return {
@@ -191,8 +191,8 @@ export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }:
 /** §4.2.2.2: the issuing CA, or a responder that it certified for OCSP signing. */
 function signerOf(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
   const delegates = response.certificates.filter((item) => mayRespondFor(item, issuer, atMs));
-  const named = [issuer, ...delegates].filter((item) => isNamed(response, item));
-  return named.find((item) => response.isSignedBy(item)) ?? null;
+  const candidates = [issuer, ...delegates].filter((item) => matchesResponderId(response, item));
+  return candidates.find((item) => response.isSignedBy(item)) ?? null;
 }
 
 function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {
@@ -209,7 +209,7 @@ function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs:
   );
 }
 
-function isNamed({ responder }: OcspResponse, signer: X509Certificate): boolean {
+function matchesResponderId({ responder }: OcspResponse, signer: X509Certificate): boolean {
   if ('name' in responder) return responder.name === signer.subject.key;
   return Buffer.compare(createHash('sha1').update(keyBitsOf(signer.spki)).digest(), responder.key) === 0;
 }

@@ -65,7 +65,7 @@ class Search {
     const last = path.at(-1)!;
     if (anchors.has(last)) {
       const fault = validatePath(path, this.#request);
-      if (fault) this.#note(fault);
+      if (fault) this.#recordFault(fault);
       else yield path;
     }
     if (path.length >= PATH_CERTIFICATES_MAX) return;
@@ -78,7 +78,7 @@ class Search {
       if (this.#signaturesLeft-- <= 0) return;
       if (last.isSignedBy(issuer)) yield* this.extend([...path, issuer]);
       else {
-        this.#note({
+        this.#recordFault({
           problem: last.signatureAlgorithm.weak ? 'weak-algorithm' : 'bad-signature',
           certificate: last,
         });
@@ -86,7 +86,7 @@ class Search {
     }
   }
 
-  #note(fault: PathFault): void {
+  #recordFault(fault: PathFault): void {
     if (!this.fault || FAULT_PRIORITY[fault.problem] > FAULT_PRIORITY[this.fault.problem]) this.fault = fault;
   }
 }

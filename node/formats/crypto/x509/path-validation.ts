@@ -81,9 +81,9 @@ function issuerProblem(
   const isOldRoot = isAnchor && basicConstraints === null && keyUsage === null;
   if (!isOldRoot && basicConstraints?.ca !== true) return 'not-a-ca';
   if (keyUsage && !keyUsage.has('keyCertSign')) return 'not-a-ca'; // §6.1.4 n
-  const below = path.slice(0, depth);
+  const subordinates = path.slice(0, depth);
   // §6.1.4 l, m: self-issued certificates do not count, nor does the leaf.
-  const length = below.slice(1).filter((certificate) => !certificate.isSelfIssued).length;
+  const length = subordinates.slice(1).filter((certificate) => !certificate.isSelfIssued).length;
   const limit = basicConstraints?.pathLength ?? null;
   if (limit !== null && length > limit) return 'path-too-long';
   // A CA restricted to other purposes cannot issue for this one (as OpenSSL and browsers interpret §4.2.1.12).
@@ -91,8 +91,8 @@ function issuerProblem(
   if (!isAnchor && !allows(extendedKeyUsage)) return 'wrong-usage';
   if (nameConstraints) {
     // §6.1.3 b: self-issued intermediates are exempt, but the leaf is not.
-    const governed = below.filter((certificate, i) => i === 0 || !certificate.isSelfIssued);
-    if (!governed.every((certificate) => namesArePermitted(certificate, nameConstraints))) {
+    const constrained = subordinates.filter((certificate, i) => i === 0 || !certificate.isSelfIssued);
+    if (!constrained.every((certificate) => namesArePermitted(certificate, nameConstraints))) {
       return 'name-constraints';
     }
   }

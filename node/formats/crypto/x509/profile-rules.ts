@@ -25,7 +25,7 @@ const KEY_ALGORITHMS: readonly string[] = [
 ];
 
 /** The usage bit of an encryption key: RSA and ML-KEM keys encipher a content key, and the others use key agreement. */
-export const exchangeBit = (key: KeyObject | null): KeyUsageBit =>
+export const encryptionUsageBit = (key: KeyObject | null): KeyUsageBit =>
   /^(rsa|ml-kem)/.test(key?.asymmetricKeyType ?? '') ? 'keyEncipherment' : 'keyAgreement';
 
 export function commonViolations(certificate: X509Certificate): string[] {
@@ -55,7 +55,7 @@ function keyIsStrong({ publicKey, spki }: X509Certificate): boolean {
 }
 
 export function sameKeyId(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  const wanted = issuer.extensions.subjectKeyId;
+  const expected = issuer.extensions.subjectKeyId;
   const found = certificate.extensions.authorityKeyId;
-  return wanted !== null && found !== null && Buffer.compare(wanted, found) === 0;
+  return expected !== null && found !== null && Buffer.compare(expected, found) === 0;
 }

@@ -16,8 +16,8 @@ import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
   challengeResponse,
-  type OpenOrder,
   readOrder,
+  type StoredOrder,
   writeOrder,
 } from '#node/pki/ca/connectors/acme-order.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -39,7 +39,7 @@ export interface ChallengeHandler {
 }
 
 type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
-type OpenRequest = Waiting & { readonly order: OpenOrder };
+type OpenRequest = Waiting & { readonly order: StoredOrder };
 
 export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   const { models, seen, ledger, node, nowMs } = ports;
@@ -69,7 +69,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   /** Records the outcome. Returns false if the order has changed in the meantime. */
   async function record(
     { address, spoolId }: Requests['challengeResponse'][0],
-    order: OpenOrder,
+    order: StoredOrder,
     [instead, askAt]: readonly [string, number],
   ): Promise<boolean> {
     const at = nowMs();

@@ -18,7 +18,7 @@ import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
 import {
   certificateFor,
   type EncryptionValidator,
-  type Found,
+  type KeySelection,
   openPgpKeyFor,
 } from '#node/pki/keyring/encryption-keys.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
@@ -140,13 +140,13 @@ function pdfFacts(
 }
 
 interface EncryptionKeys {
-  readonly certificate: Found;
-  readonly openPgp: Found;
+  readonly certificate: KeySelection;
+  readonly openPgp: KeySelection;
 }
 
 /** Applies a strict algorithm profile, which allows only S/MIME with a sufficiently long RSA key. */
 function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName): EncryptionKeys {
-  const none = (cause: 'profileSmimeOnly' | 'profileNeedsRsa'): Found => ({
+  const none = (cause: 'profileSmimeOnly' | 'profileNeedsRsa'): KeySelection => ({
     found: null,
     why: reason(`cause.${cause}`, { profile }),
   });

@@ -61,7 +61,7 @@ export async function openSession(
   account: AcmeAccount,
 ): Promise<AcmeSession> {
   const key = await accountKey(ports, account);
-  const exchange = exchanger(ports, issuer);
+  const exchange = httpExchange(ports, issuer);
   const found = await exchange('GET', issuer.url);
   const directory = directorySchema.safeParse(jsonOf(found));
   if (found.status !== 200 || !directory.success) {
@@ -111,7 +111,7 @@ export function jsonOf({ bytes }: HttpResponse): unknown {
 
 type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<HttpResponse>;
 
-function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
+function httpExchange({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
   return async (method, url, body) => {
     const result = await fetch.exchange({
       method,

@@ -18,18 +18,18 @@ const orderSchema = z.object({
   /** The spool name of the challenge email that was answered, and the response. */
   answered: z.object({ mail: z.string(), response: z.string(), atMs: z.number() }).optional(),
 });
-export type OpenOrder = z.infer<typeof orderSchema>;
+export type StoredOrder = z.infer<typeof orderSchema>;
 
 /** Returns null if `resume` is not an order. */
-export function readOrder(resume: string): OpenOrder | null {
+export function readOrder(resume: string): StoredOrder | null {
   return resume.startsWith('{') ? (orderSchema.safeParse(JSON.parse(resume)).data ?? null) : null;
 }
 
-export const writeOrder = (order: OpenOrder): string => JSON.stringify(order);
+export const writeOrder = (order: StoredOrder): string => JSON.stringify(order);
 
 /** RFC 8823 §3 (6.), RFC 8555 §8.1. `first` is the part of the token that arrived by email. */
-export function challengeResponse({ account, joined, challenge }: OpenOrder, first: string): string {
-  const parts = [first, challenge?.token ?? ''];
+export function challengeResponse({ account, joined, challenge }: StoredOrder, tokenPart1: string): string {
+  const parts = [tokenPart1, challenge?.token ?? ''];
   const octets = (): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url')));
   const token = joined === 'text' ? parts.join('') : octets().toString('base64url');
   return createHash('sha256').update(`${token}.${account}`).digest('base64url');

@@ -18,12 +18,12 @@ import {
   problemSchema,
   toAcmeError,
 } from './acme-client.ts';
-import { type OpenOrder, readOrder, writeOrder } from './acme-order.ts';
+import { readOrder, type StoredOrder, writeOrder } from './acme-order.ts';
 import type { Connector, EnrolmentRequest, IssuerResponse } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
-const MAIL_MS = 10 * 60_000; // The email itself advances the order; this poll only detects that the CA gave up.
-const STEP_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
+const CHALLENGE_POLL_MS = 10 * 60_000; // The email itself advances the order; this poll only detects that the CA gave up.
+const ORDER_POLL_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
 
 /** Problems that are not specific to this user (RFC 8555 §6.7). */
 const SERVER_PROBLEMS =
@@ -80,41 +80,41 @@ export const acme: Connector = { addressOf, ask };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   const { session, enrolment: request } = attempt;
-  const open = readOrder(request.resume);
+  const stored = readOrder(request.resume);
   // An order placed by a different account is inaccessible.
-  const order = open?.account === session.thumbprint ? await readOpenOrder(attempt, open.url) : null;
-  if (!open || !order) return placeOrder(attempt, 'octets');
-  if (order.status !== 'invalid') return advanceOrder(attempt, open, order);
-  if (open.answered && open.joined === 'octets') return placeOrder(attempt, 'text');
+  const order = stored?.account === session.thumbprint ? await readOpenOrder(attempt, stored.url) : null;
+  if (!stored || !order) return placeOrder(attempt, 'octets');
+  if (order.status !== 'invalid') return advanceOrder(attempt, stored, order);
+  if (stored.answered && stored.joined === 'octets') return placeOrder(attempt, 'text');
   return { kind: 'refused', why: await invalidOrderReason(attempt, order) };
 }
 
-async function placeOrder(attempt: Attempt, joined: OpenOrder['joined']): Promise<IssuerResponse> {
+async function placeOrder(attempt: Attempt, joined: StoredOrder['joined']): Promise<IssuerResponse> {
   const { session, enrolment: request } = attempt;
   const identifiers = [{ type: 'email', value: request.address }];
   const response = await post(attempt, session.newOrder, { identifiers });
   const url = httpsUrl.safeParse(response.headers.location?.[0]).data;
   if (url === undefined) throw unreadable();
-  const open = { url, account: session.thumbprint, joined };
-  if (request.resume === '') return advanceOrder(attempt, open, parseOrder(attempt, response));
+  const stored = { url, account: session.thumbprint, joined };
+  if (request.resume === '') return advanceOrder(attempt, stored, parseOrder(attempt, response));
   // Record the new order first: reading the authorization triggers the email, which would otherwise be answered for the
   // previous order. If a CA keeps forgetting orders, new ones are placed with increasing delay.
   const since = joined === 'text' && { sinceMs: attempt.atMs };
-  return { kind: 'later', askAtMs: attempt.atMs, resume: writeOrder(open), ...since };
+  return { kind: 'later', askAtMs: attempt.atMs, resume: writeOrder(stored), ...since };
 }
 
-async function advanceOrder(attempt: Attempt, open: OpenOrder, order: Order): Promise<IssuerResponse> {
+async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order): Promise<IssuerResponse> {
   switch (order.status) {
     case 'pending':
-      return completeChallenge(attempt, open, order);
+      return completeChallenge(attempt, stored, order);
     case 'ready': {
       const csr = Buffer.from(attempt.enrolment.request).toString('base64url');
       const next = parseOrder(attempt, await post(attempt, order.finalize, { csr }));
       // If the order is still `ready`, give the CA time before finalising again.
-      return next.status === 'ready' ? later(attempt, open, next) : advanceOrder(attempt, open, next);
+      return next.status === 'ready' ? pollLater(attempt, stored, next) : advanceOrder(attempt, stored, next);
     }
     case 'processing':
-      return later(attempt, open, order);
+      return pollLater(attempt, stored, order);
     case 'valid': {
       if (order.certificate === undefined) throw unreadable();
       const response = await post(attempt, order.certificate, null);
@@ -126,26 +126,34 @@ async function advanceOrder(attempt: Attempt, open: OpenOrder, order: Order): Pr
 }
 
 /** RFC 8823 §3 (3.) and (7.) */
-async function completeChallenge(attempt: Attempt, open: OpenOrder, order: Order): Promise<IssuerResponse> {
-  if (open.answered && open.challenge) {
-    await attempt.session.post(open.challenge.url, {}); // Safe to repeat (RFC 8555 §8.2). The order reports the result.
-    return later(attempt, open, order);
+async function completeChallenge(
+  attempt: Attempt,
+  stored: StoredOrder,
+  order: Order,
+): Promise<IssuerResponse> {
+  if (stored.answered && stored.challenge) {
+    await attempt.session.post(stored.challenge.url, {}); // Safe to repeat (RFC 8555 §8.2). The order reports the result.
+    return pollLater(attempt, stored, order);
   }
-  const retry = { askAtMs: attempt.atMs + MAIL_MS };
-  if (open.challenge) return later(attempt, open, retry);
+  const retry = { askAtMs: attempt.atMs + CHALLENGE_POLL_MS };
+  if (stored.challenge) return pollLater(attempt, stored, retry);
   const { status, challenges } = await authorizationOf(attempt, order);
-  if (status === 'valid') return later(attempt, open, order);
+  if (status === 'valid') return pollLater(attempt, stored, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
   if (!found[0])
     throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
   const { url, from, token } = found[0];
-  return later(attempt, { ...open, challenge: { url, from, token } }, retry);
+  return pollLater(attempt, { ...stored, challenge: { url, from, token } }, retry);
 }
 
-function later({ atMs }: Attempt, open: OpenOrder, { askAtMs }: Pick<Order, 'askAtMs'>): IssuerResponse {
-  const resume = writeOrder(open);
-  const since = open.answered && { sinceMs: open.answered.atMs };
-  return { kind: 'later', askAtMs: askAtMs ?? atMs + STEP_MS, resume, ...since };
+function pollLater(
+  { atMs }: Attempt,
+  stored: StoredOrder,
+  { askAtMs }: Pick<Order, 'askAtMs'>,
+): IssuerResponse {
+  const resume = writeOrder(stored);
+  const since = stored.answered && { sinceMs: stored.answered.atMs };
+  return { kind: 'later', askAtMs: askAtMs ?? atMs + ORDER_POLL_MS, resume, ...since };
 }
 
 /** Returns null if the CA no longer knows the order. */

@@ -25,7 +25,7 @@ const CURVES: Readonly<Record<string, KeyAlgorithm>> = {
 const RSA_BITS = [2048, 3072, 4096] as const;
 
 /** `attributes` is DER. Returns null if it names no key that we can generate. */
-function keyIn(attributes: Uint8Array): KeyAlgorithm | null {
+function requestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
   try {
     const cursor = readBer(attributes, TAG.sequence).children();
     while (!cursor.atEnd) {
@@ -53,12 +53,12 @@ function keyOf(attribute: BerCursor): KeyAlgorithm | undefined {
 
 const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
 const RESPONSE_BYTES_MAX = 1024 * 1024; // Enough for all certificates of a long-lived CA.
-const LATER_MS = 3_600_000; // For a server that omits the mandatory Retry-After.
+const DEFAULT_RETRY_MS = 3_600_000; // For a server that omits the mandatory Retry-After.
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
 const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume }) => {
-  const exchange = await exchanger(ports, issuer);
+  const exchange = await httpExchange(ports, issuer);
   const enrol = async (operation: string) =>
     parseResponse(await exchange(operation, request), operation, ports, exchange);
   if (resume !== '') return enrol(resume);
@@ -72,12 +72,12 @@ const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume })
 
 /** §4.5. Servers need not support this. */
 const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
-  const result = await (await exchanger(ports, issuer))('csrattrs');
+  const result = await (await httpExchange(ports, issuer))('csrattrs');
   if (result.kind !== 'ok' || result.status !== 200) return null;
-  return keyIn(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
+  return requestedKeyAlgorithm(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
 };
 
-async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
+async function httpExchange(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
   const { url, trust, identity } = issuer;
   const headers = await basicAuthHeader(ports.keys, issuer.user);
   const key = identity && (await ports.keys.openToken({ purpose: 'server-password', token: identity.key }));
@@ -123,7 +123,8 @@ async function parseResponse(
   if (result.kind !== 'ok') return { kind: 'failed', why: result.detail };
   const { status } = result;
   const askAtMs = retryAfter(result, nowMs());
-  if (status === 202) return { kind: 'later', askAtMs: askAtMs ?? nowMs() + LATER_MS, resume: operation };
+  if (status === 202)
+    return { kind: 'later', askAtMs: askAtMs ?? nowMs() + DEFAULT_RETRY_MS, resume: operation };
   if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
   if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {

@@ -51,22 +51,23 @@ const REFUSED_MAX = 20;
 
 /** Stored in one file, with a line for each PIN rejected since the last successful login. */
 export function refusedPins(path: string): RefusedPins {
-  const mark = (pin: string, salt: string): string =>
+  const saltedHash = (pin: string, salt: string): string =>
     `${salt} ${scryptSync(pin, Buffer.from(salt, 'hex'), 1).toString('hex')}`;
   const lines = (): string[] => (readTextIfExists(path) ?? '').split('\n').filter((line) => line !== '');
-  const isMarked = (pin: string): boolean => lines().some((line) => mark(pin, line.split(' ')[0]!) === line);
+  const isRecorded = (pin: string): boolean =>
+    lines().some((line) => saltedHash(pin, line.split(' ')[0]!) === line);
   /** A cache, because the hash is slow and every message waiting for the token triggers a check. */
   const known = new Set<string>();
   return {
     has(pin) {
-      const isRefused = known.has(pin) || isMarked(pin);
+      const isRefused = known.has(pin) || isRecorded(pin);
       if (isRefused) known.add(pin);
       return isRefused;
     },
     add(pin) {
       known.add(pin);
-      if (isMarked(pin)) return; // A second entry with a different salt would reveal more bits.
-      const all = [...lines(), mark(pin, randomBytes(16).toString('hex'))];
+      if (isRecorded(pin)) return; // A second entry with a different salt would reveal more bits.
+      const all = [...lines(), saltedHash(pin, randomBytes(16).toString('hex'))];
       writeDurable(path, all.slice(-REFUSED_MAX).join('\n'));
     },
     clear() {

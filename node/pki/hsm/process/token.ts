@@ -103,9 +103,9 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     throw new ModuleFailed(`the module failed: ${result.message}`);
   }
 
-  async function tryPin(pin: string, byHand: boolean, threadId?: number): Promise<void> {
+  async function tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
     const result = (await callToken(
-      { operation: 'logIn', request: { pin, byHand } },
+      { operation: 'logIn', request: { pin, byHand: isManual } },
       LOGIN_MS_MAX,
       threadId,
     )) as LoginResult;
@@ -160,7 +160,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     }
   }
 
-  function lastSeen(): HsmStatus {
+  function lastKnownStatus(): HsmStatus {
     const sessions = { inUse: pool.inUse, max: options.sessionsMax };
     return {
       state,
@@ -179,7 +179,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       if (error instanceof ModuleFailed) setState('failing', error.message);
       if (state === 'absent') info = { token: null, lacks: [] };
     }
-    return lastSeen();
+    return lastKnownStatus();
   }
 
   const forward =
@@ -215,7 +215,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
           if (!(error instanceof HsmError)) throw error;
         },
       );
-      return lastSeen();
+      return lastKnownStatus();
     },
     wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
     isTrusted: forward('isTrusted'),

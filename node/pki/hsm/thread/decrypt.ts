@@ -12,9 +12,15 @@ import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError, type RsaRequest } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
-import { has } from './mechanisms.ts';
+import { supportsMechanism } from './mechanisms.ts';
 import { CURVES, publicKeyFrom } from './public-key.ts';
-import { attributesOf, isLoggedIn, NotLoggedIn, rvOf, type TokenSession } from './token-session.ts';
+import {
+  attributesOf,
+  isLoggedIn,
+  NotLoggedIn,
+  pkcs11ErrorCode,
+  type TokenSession,
+} from './token-session.ts';
 
 export interface Unwrapped {
   readonly key: Uint8Array;
@@ -34,8 +40,11 @@ export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped
   if (missing < 0) return { key: random, byModule: false };
   const ciphertext = Buffer.concat([Buffer.alloc(missing), request.ciphertext]);
   if (!isInRange(ciphertext, modulus)) return { key: random, byModule: false };
-  if (!has(session, RAW_RSA))
-    return { key: keyByModule(session, key, request.transport, ciphertext, random), byModule: true };
+  if (!supportsMechanism(session, RAW_RSA))
+    return {
+      key: unwrapWithModulePadding(session, key, request.transport, ciphertext, random),
+      byModule: true,
+    };
   const number = decrypted(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
   const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
   number.copy(block, bytes - number.length);
@@ -84,7 +93,7 @@ const WRONG_PADDING = [
   pkcs11.CKR_FUNCTION_FAILED,
 ];
 
-function keyByModule(
+function unwrapWithModulePadding(
   session: TokenSession,
   key: Handle,
   transport: KeyTransport,
@@ -97,7 +106,7 @@ function keyByModule(
     const plaintext = decrypted(session, key, mechanismOf(transport), ciphertext);
     if (plaintext.length === random.length) result = Buffer.from(plaintext);
   } catch (error) {
-    if (!WRONG_PADDING.includes(rvOf(error) ?? -1)) throw error;
+    if (!WRONG_PADDING.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
   }
   // Always checked: modules return the same errors if the token has disappeared, and the message must then be deferred.
   if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedIn();

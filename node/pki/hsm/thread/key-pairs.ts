@@ -5,11 +5,17 @@ import { HsmError, type HsmKey } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';
-import { attributesOf, findObjects, type PrivateKey, rvOf, type TokenSession } from './token-session.ts';
+import {
+  attributesOf,
+  findObjects,
+  type PrivateKey,
+  pkcs11ErrorCode,
+  type TokenSession,
+} from './token-session.ts';
 
 const LABEL = 'Sealgate key';
 
-const half = (keyClass: number, id: Buffer): Template => [
+const keyIdentity = (keyClass: number, id: Buffer): Template => [
   { type: pkcs11.CKA_CLASS, value: keyClass },
   { type: pkcs11.CKA_ID, value: id },
   { type: pkcs11.CKA_LABEL, value: LABEL },
@@ -63,17 +69,17 @@ export function generate(
 ): HsmKey {
   const id = Buffer.from(name);
   const templates = templatesFor(algorithm);
-  const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
-  const existing = findCompletePair(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
+  const privateKey = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
+  const existing = findCompletePair(session, keyIdentity(pkcs11.CKO_PUBLIC_KEY, id), privateKey);
   // With two private keys under one id, either might be used to sign.
-  if (!existing && findObjects(session, privateHalf).length > 0)
+  if (!existing && findObjects(session, privateKey).length > 0)
     throw new HsmError(
       'wrong-key-type',
       `the token already has a private key ${name} without a matching public key`,
     );
-  const publicHalf = existing ?? firstThatWorks(templates, (template) => makePair(session, id, template));
+  const publicKey = existing ?? firstThatWorks(templates, (template) => makePair(session, id, template));
   const { label: token, serial } = session.token;
-  return { publicKey: publicKeyOf(session, publicHalf), uri: keyUri({ token, serial, id }) };
+  return { publicKey: publicKeyOf(session, publicKey), uri: keyUri({ token, serial, id }) };
 }
 
 export function findKey(session: TokenSession, { id: name }: { id: string }): string | null {
@@ -86,11 +92,11 @@ export function findKey(session: TokenSession, { id: name }: { id: string }): st
 /** Returns the public key of a complete pair. An orphaned one, left by an interrupted module, is deleted. */
 export function findCompletePair(
   session: TokenSession,
-  publicHalf: Template,
-  privateHalf: Template,
+  publicKey: Template,
+  privateKey: Template,
 ): Handle | null {
-  const found = findObjects(session, publicHalf);
-  if (found.length === 0 || findObjects(session, privateHalf).length > 0) return found[0] ?? null;
+  const found = findObjects(session, publicKey);
+  if (found.length === 0 || findObjects(session, privateKey).length > 0) return found[0] ?? null;
   for (const object of found) session.p11.C_DestroyObject(session.handle, object);
   return null;
 }
@@ -106,7 +112,7 @@ function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Hand
         pkcs11.CKR_ATTRIBUTE_VALUE_INVALID,
         pkcs11.CKR_GENERAL_ERROR,
       ];
-      if (index === variants.length - 1 || !retryable.includes(rvOf(error) ?? -1)) throw error;
+      if (index === variants.length - 1 || !retryable.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
     }
   }
   throw new Error('no template for generating the key');
@@ -117,13 +123,13 @@ function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTempla
     handle,
     { mechanism: template.mechanism },
     [
-      ...half(pkcs11.CKO_PUBLIC_KEY, id),
+      ...keyIdentity(pkcs11.CKO_PUBLIC_KEY, id),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_VERIFY, value: true },
       ...template.publicHalf,
     ],
     [
-      ...half(pkcs11.CKO_PRIVATE_KEY, id),
+      ...keyIdentity(pkcs11.CKO_PRIVATE_KEY, id),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_PRIVATE, value: true },
       { type: pkcs11.CKA_SENSITIVE, value: true },

@@ -4,11 +4,11 @@
  * The test checks behaviour, not reported attributes. A token that supports neither trust nor wrapping also passes.
  */
 import pkcs11, { type Handle } from 'pkcs11js';
-import type { KeyGuard } from '#node/pki/hsm/port.ts';
-import { guardedAttributes, OAEP, sealingKey, wrappingHalf, wrappingKey } from './sealing-keys.ts';
-import { attributesOf, findObject, rvOf, type TokenSession } from './token-session.ts';
+import type { ProtectionAttribute } from '#node/pki/hsm/port.ts';
+import { OAEP, protectionAttributes, sealingKey, wrappingKey, wrappingKeyTemplate } from './sealing-keys.ts';
+import { attributesOf, findObject, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
 
-const LEAK_MESSAGES: Readonly<Record<KeyGuard, string>> = {
+const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
   CKA_SENSITIVE: 'the token reveals the key in plaintext',
   CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
 };
@@ -24,42 +24,42 @@ const TRANSIENT_ERRORS: readonly number[] = [
 
 /** Returns null if the key is protected, otherwise a description of the leak. */
 export function guard(session: TokenSession, { id }: { id: string }): string | null {
-  const ignored = ignoredFor(session, findObject(session, sealingKey(id), `sealing key ${id}`));
+  const ignored = unenforcedAttribute(session, findObject(session, sealingKey(id), `sealing key ${id}`));
   return ignored && LEAK_MESSAGES[ignored];
 }
 
 /** See `HsmPort.ignoredGuard`. */
-export function ignoredGuard(session: TokenSession): KeyGuard | null {
-  const key = trialKey(session);
+export function ignoredGuard(session: TokenSession): ProtectionAttribute | null {
+  const key = generateTestKey(session);
   try {
-    return ignoredFor(session, key);
+    return unenforcedAttribute(session, key);
   } finally {
     session.p11.C_DestroyObject(session.handle, key);
   }
 }
 
 /** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
-function trialKey({ p11, handle }: TokenSession): Handle {
+function generateTestKey({ p11, handle }: TokenSession): Handle {
   const make = (isStored: boolean): Handle =>
     p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
       { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
       { type: pkcs11.CKA_TOKEN, value: isStored },
       { type: pkcs11.CKA_VALUE_LEN, value: 32 },
-      ...guardedAttributes,
+      ...protectionAttributes,
     ]);
   try {
     return make(false);
   } catch (error) {
-    if (rvOf(error) === null) throw error;
+    if (pkcs11ErrorCode(error) === null) throw error;
     return make(true);
   }
 }
 
-function ignoredFor(session: TokenSession, key: Handle): KeyGuard | null {
+function unenforcedAttribute(session: TokenSession, key: Handle): ProtectionAttribute | null {
   const { p11, handle } = session;
   wrappingKey(session); // Generated locally, and not marked as trusted.
-  const untrusted = findObject(session, wrappingHalf(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
+  const untrusted = findObject(session, wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
   if (!refuses(() => attributesOf(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
   const variants = [
     () => wrapByNewKey(session, key),
@@ -91,7 +91,7 @@ function refuses(attempt: () => unknown): boolean {
     attempt();
     return false;
   } catch (error) {
-    const rv = rvOf(error);
+    const rv = pkcs11ErrorCode(error);
     if (rv === null || TRANSIENT_ERRORS.includes(rv)) throw error;
     return true;
   }

@@ -2,7 +2,7 @@
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA } from './constants.ts';
-import { rvOf, type TokenSession } from './token-session.ts';
+import { pkcs11ErrorCode, type TokenSession } from './token-session.ts';
 
 interface Requirement {
   readonly name: string;
@@ -47,13 +47,16 @@ const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
 
 export function missingMechanisms(session: TokenSession): HsmStatus['lacks'] {
   return (Object.keys(USES) as HsmUse[]).flatMap((use) => {
-    const missing = USES[use].map((variant) => variant.find((item) => !has(session, item)));
+    const missing = USES[use].map((variant) => variant.find((item) => !supportsMechanism(session, item)));
     const [first] = missing;
     return first && missing.every(Boolean) ? [{ use, mechanism: first.name }] : [];
   });
 }
 
-export function has(session: TokenSession, { mechanism, flag }: Omit<Requirement, 'name'>): boolean {
+export function supportsMechanism(
+  session: TokenSession,
+  { mechanism, flag }: Omit<Requirement, 'name'>,
+): boolean {
   const flags = session.mechanisms.get(mechanism) ?? flagsOf(session, mechanism);
   session.mechanisms.set(mechanism, flags);
   return (flags & flag) !== 0;
@@ -63,7 +66,7 @@ function flagsOf({ p11, slot }: TokenSession, mechanism: number): number {
   try {
     return p11.C_GetMechanismInfo(slot, mechanism).flags;
   } catch (error) {
-    if (rvOf(error) === pkcs11.CKR_MECHANISM_INVALID) return 0;
+    if (pkcs11ErrorCode(error) === pkcs11.CKR_MECHANISM_INVALID) return 0;
     throw error;
   }
 }

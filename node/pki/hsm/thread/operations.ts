@@ -19,7 +19,7 @@ import {
   wrapSealingKey,
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
-import { isLoggedIn, rvOf, type TokenSession } from './token-session.ts';
+import { isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
 
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 
@@ -60,20 +60,23 @@ export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 const WRONG_PIN_ERRORS = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
 /** `byHand`: the PIN was just entered by a person. Only then is the token's final attempt used. */
-export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginResult {
+export function logIn(
+  session: TokenSession,
+  { pin, byHand: isManual }: { pin: string; byHand: boolean },
+): LoginResult {
   const { p11, handle, slot } = session;
   if (isLoggedIn(session)) {
-    if (!byHand) return 'done';
+    if (!isManual) return 'done';
     p11.C_Logout(handle); // Log out first, or a wrong PIN would appear to work.
   }
   const { flags } = p11.C_GetTokenInfo(slot);
   if (flags & pkcs11.CKF_USER_PIN_LOCKED) return 'locked';
-  if (flags & pkcs11.CKF_USER_PIN_FINAL_TRY && !byHand) return 'last-try';
+  if (flags & pkcs11.CKF_USER_PIN_FINAL_TRY && !isManual) return 'last-try';
   try {
     p11.C_Login(handle, pkcs11.CKU_USER, pin);
     return 'done';
   } catch (error) {
-    const rv = rvOf(error) ?? -1;
+    const rv = pkcs11ErrorCode(error) ?? -1;
     if (rv === pkcs11.CKR_USER_ALREADY_LOGGED_IN) return 'done';
     if (rv === pkcs11.CKR_PIN_LOCKED) return 'locked';
     if (WRONG_PIN_ERRORS.includes(rv)) return 'refused';

@@ -17,7 +17,7 @@ import {
   findObject,
   findObjects,
   isLoggedIn,
-  rvOf,
+  pkcs11ErrorCode,
   type TokenSession,
 } from './token-session.ts';
 
@@ -51,7 +51,7 @@ export const sealingKey = (id: string): Template => [
 ];
 
 /** A sealing key's type and permitted operations. */
-export const guardedAttributes: Template = [
+export const protectionAttributes: Template = [
   { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
   { type: pkcs11.CKA_PRIVATE, value: true },
   { type: pkcs11.CKA_SENSITIVE, value: true },
@@ -67,7 +67,7 @@ export const guardedAttributes: Template = [
 const sealingAttributes = (id: string): Template => [
   ...sealingKey(id),
   { type: pkcs11.CKA_TOKEN, value: true },
-  ...guardedAttributes,
+  ...protectionAttributes,
 ];
 
 const exists = (session: TokenSession, id: string): boolean =>
@@ -129,7 +129,7 @@ export function open(session: TokenSession, { id, name, sealed }: Sealing & { se
   }
 }
 
-export const wrappingHalf = (keyClass: number): Template => [
+export const wrappingKeyTemplate = (keyClass: number): Template => [
   { type: pkcs11.CKA_CLASS, value: keyClass },
   { type: pkcs11.CKA_LABEL, value: WRAPPING_LABEL },
   { type: pkcs11.CKA_ID, value: WRAPPING_ID },
@@ -137,17 +137,17 @@ export const wrappingHalf = (keyClass: number): Template => [
 
 export function wrappingKey(session: TokenSession): Buffer {
   const { p11, handle } = session;
-  const publicHalf = wrappingHalf(pkcs11.CKO_PUBLIC_KEY);
+  const publicTemplate = wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY);
   // Without a login, the private key is invisible, so its presence cannot be checked.
   const existing = isLoggedIn(session)
-    ? findCompletePair(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
-    : findObjects(session, publicHalf)[0];
+    ? findCompletePair(session, publicTemplate, wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY))
+    : findObjects(session, publicTemplate)[0];
   if (existing) return publicKeyOf(session, existing);
   const created = p11.C_GenerateKeyPair(
     handle,
     { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN },
     [
-      ...wrappingHalf(pkcs11.CKO_PUBLIC_KEY),
+      ...wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_MODULUS_BITS, value: WRAPPING_BITS },
       { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
@@ -156,7 +156,7 @@ export function wrappingKey(session: TokenSession): Buffer {
       { type: pkcs11.CKA_VERIFY, value: false },
     ],
     [
-      ...wrappingHalf(pkcs11.CKO_PRIVATE_KEY),
+      ...wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_PRIVATE, value: true },
       { type: pkcs11.CKA_SENSITIVE, value: true },
@@ -207,7 +207,7 @@ export function wrapSealingKey(
   try {
     return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
   } catch (error) {
-    if (rvOf(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token itself refused.
+    if (pkcs11ErrorCode(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token itself refused.
     throw error;
   }
 }
@@ -228,14 +228,14 @@ export function takeSealingKey(
   if (exists(session, id)) return;
   const { p11, handle } = session;
   // There can be several if a public key was deleted, or two gateways generated the pair in one token concurrently.
-  const halves = findObjects(session, wrappingHalf(pkcs11.CKO_PRIVATE_KEY));
-  if (halves.length === 0) throw new HsmError('no-such-key', 'the token has no wrapping key');
-  for (const half of halves) {
+  const privateKeys = findObjects(session, wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY));
+  if (privateKeys.length === 0) throw new HsmError('no-such-key', 'the token has no wrapping key');
+  for (const privateKey of privateKeys) {
     try {
-      p11.C_UnwrapKey(handle, OAEP, half, Buffer.from(wrapped), sealingAttributes(id));
+      p11.C_UnwrapKey(handle, OAEP, privateKey, Buffer.from(wrapped), sealingAttributes(id));
       return;
     } catch (error) {
-      if (!UNWRAP_ERRORS.includes(rvOf(error) ?? -1)) throw error;
+      if (!UNWRAP_ERRORS.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
     }
   }
   throw new HsmError('malformed', 'the key was not wrapped for this token');

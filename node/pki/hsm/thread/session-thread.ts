@@ -16,7 +16,7 @@ import {
   loadModule,
   NotLoggedIn,
   openSession,
-  rvOf,
+  pkcs11ErrorCode,
   TokenAbsent,
   type TokenChoice,
   type TokenSession,
@@ -125,7 +125,7 @@ function finalize(): void {
   try {
     p11?.C_Finalize();
   } catch (error) {
-    if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED) throw error; // Another thread was first.
+    if (pkcs11ErrorCode(error) !== pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED) throw error; // Another thread was first.
   }
   session = null;
 }
@@ -156,7 +156,7 @@ function runJob(job: ThreadJob): ThreadResult {
     try {
       return perform(job);
     } catch (error) {
-      const rv = rvOf(error);
+      const rv = pkcs11ErrorCode(error);
       if (error instanceof NotLoggedIn) return { kind: 'log-in', threadId };
       if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
       if (error instanceof HsmError) return refused(error.code, error.message);

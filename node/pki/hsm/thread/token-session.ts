@@ -77,7 +77,7 @@ function openOn(p11: PKCS11, slot: Handle): Handle {
   try {
     return p11.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION);
   } catch (error) {
-    if (rvOf(error) !== pkcs11.CKR_TOKEN_WRITE_PROTECTED) throw error;
+    if (pkcs11ErrorCode(error) !== pkcs11.CKR_TOKEN_WRITE_PROTECTED) throw error;
     return p11.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION);
   }
 }
@@ -86,11 +86,11 @@ function initialize(p11: PKCS11): void {
   try {
     p11.C_Initialize({ flags: pkcs11.CKF_OS_LOCKING_OK }); // Several threads use it.
   } catch (error) {
-    if (rvOf(error) === pkcs11.CKR_ARGUMENTS_BAD)
+    if (pkcs11ErrorCode(error) === pkcs11.CKR_ARGUMENTS_BAD)
       throw new ModuleLoadError(
         'the library does not start (CKR_ARGUMENTS_BAD): its configuration is missing, or it requires initialisation parameters (as NSS does), which Sealgate does not pass',
       );
-    if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) throw error;
+    if (pkcs11ErrorCode(error) !== pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) throw error;
   }
 }
 
@@ -103,8 +103,8 @@ function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: 
     const token = factsOf(p11, slot);
     return token === null ? [] : [{ slot, token }];
   });
-  const named = all.filter(({ token }) => [token.label, token.serial].includes(requested));
-  const [first, second] = named;
+  const matches = all.filter(({ token }) => [token.label, token.serial].includes(requested));
+  const [first, second] = matches;
   if (!first) {
     const labels = all.map(({ token }) => `"${token.label}"`).join(', ') || 'none';
     throw new TokenAbsent(
@@ -112,7 +112,7 @@ function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: 
     );
   }
   if (second) {
-    const serials = named.map(({ token }) => token.serial).join(', ');
+    const serials = matches.map(({ token }) => token.serial).join(', ');
     throw new TokenAbsent(
       `two tokens are called "${requested}": select one by its serial number (${serials})`,
     );
@@ -135,13 +135,13 @@ function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
       flags: info.flags,
     };
   } catch (error) {
-    if (rvOf(error) === null) throw error;
+    if (pkcs11ErrorCode(error) === null) throw error;
     return null;
   }
 }
 
 /** The CKR_… code of a module error, or null for other errors. */
-export const rvOf = (error: unknown): number | null =>
+export const pkcs11ErrorCode = (error: unknown): number | null =>
   error instanceof pkcs11.Pkcs11Error ? error.code : null;
 
 const PUBLIC: readonly number[] = [CKS_RO_PUBLIC_SESSION, CKS_RW_PUBLIC_SESSION];

@@ -16,7 +16,7 @@ import {
   loadModule,
   ModuleLoadError,
   openSession,
-  rvOf,
+  pkcs11ErrorCode,
   TokenAbsent,
   type TokenChoice,
   type TokenSession,
@@ -28,7 +28,7 @@ const LABEL = 'Sealgate trusted key';
 export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): boolean {
   const { modulus, exponent } = rsaNumbers(spki);
   const id = thumbprint(spki);
-  return asOfficer(choice, soPin, (session) => {
+  return asSecurityOfficer(choice, soPin, (session) => {
     const { p11, handle } = session;
     const known = [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
@@ -55,16 +55,16 @@ export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): 
 
 /** `sha256` is in the format of `keyFingerprint`. Returns false if the key was not trusted. Throws like `trustKey`. */
 export function distrustKey(choice: TokenChoice, soPin: string, sha256: string): boolean {
-  return asOfficer(choice, soPin, (session) => {
-    const named = trustedObjects(session).filter(
+  return asSecurityOfficer(choice, soPin, (session) => {
+    const matches = trustedObjects(session).filter(
       (item) => keyFingerprint(publicKeyOf(session, item)) === sha256,
     );
-    for (const object of named) session.p11.C_DestroyObject(session.handle, object);
-    return named.length > 0;
+    for (const object of matches) session.p11.C_DestroyObject(session.handle, object);
+    return matches.length > 0;
   });
 }
 
-function asOfficer<T>(choice: TokenChoice, soPin: string, action: (session: TokenSession) => T): T {
+function asSecurityOfficer<T>(choice: TokenChoice, soPin: string, action: (session: TokenSession) => T): T {
   try {
     const session = openSession(loadModule(choice.module), choice);
     const { p11, handle } = session;
@@ -79,7 +79,7 @@ function asOfficer<T>(choice: TokenChoice, soPin: string, action: (session: Toke
   } catch (error) {
     if (error instanceof TokenAbsent || error instanceof ModuleLoadError)
       throw new HsmError('unavailable', error.message);
-    const rv = rvOf(error);
+    const rv = pkcs11ErrorCode(error);
     if (rv === null) throw error;
     const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(rv);
     const what = isPin ? 'the security officer PIN' : 'the operation';

@@ -17,7 +17,7 @@ import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
 export const clusterKeyName = (node: string): string => `cluster-key/${node}`;
 
 /** Deletes a name that never exists, which makes the vault rewrite its files without the replaced values. */
-export const forgetReplaced = (vault: Pick<VaultPort, 'delete'>, node: string): Promise<void> =>
+export const purgeReplacedValues = (vault: Pick<VaultPort, 'delete'>, node: string): Promise<void> =>
   vault.delete(`${clusterKeyName(node)}/before`);
 
 interface ClusterKeyDeps {
@@ -32,7 +32,7 @@ export class ClusterKey {
   readonly #deps: ClusterKeyDeps;
   #keys: readonly AnyClusterKey[];
   /** The last box found to contain no key that still has to be imported into the token. */
-  #settled: Buffer | null = null;
+  #lastImportedBox: Buffer | null = null;
   /** The last key created by `make`. */
   #lastCreated: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
 
@@ -45,11 +45,11 @@ export class ClusterKey {
    * Loads this gateway's keys. If the vault has none, only a standalone gateway may create one (`mayMake`). In a
    * cluster another gateway must supply them, and until then this rejects with `unavailable`.
    */
-  static async load(holder: ClusterKeyDeps, mayMake: boolean): Promise<ClusterKey> {
+  static async load(holder: ClusterKeyDeps, mayCreate: boolean): Promise<ClusterKey> {
     const { vault, node, nodeKey, tokens } = holder;
     const name = clusterKeyName(node);
     let sealed = await vault.get(name);
-    if (!sealed && mayMake) {
+    if (!sealed && mayCreate) {
       const fresh = randomBytes(CLUSTER_KEY_BYTES);
       const box = sealToPublicKey(rawPublicKey(createPublicKey(nodeKey)), fresh);
       fresh.fill(0);
@@ -67,7 +67,7 @@ export class ClusterKey {
 
   /** Where the wrapping key is stored. */
   get storeKind(): KeyStoreKind {
-    return this.#wrapping instanceof TokenKey ? 'token' : 'software';
+    return this.#currentKey instanceof TokenKey ? 'token' : 'software';
   }
 
   /**
@@ -85,7 +85,7 @@ export class ClusterKey {
   async #createdFor(purpose: string): Promise<AnyClusterKey | null> {
     if (!this.#lastCreated || this.#lastCreated.purpose !== purpose) return null;
     const { key } = this.#lastCreated;
-    if (key.id === this.#wrapping.id) return null;
+    if (key.id === this.#currentKey.id) return null;
     return key instanceof SoftwareClusterKey || (await key.ensureInToken()) ? key : null;
   }
 
@@ -114,7 +114,7 @@ export class ClusterKey {
     const { vault, node, nodeKey, tokens } = this.#deps;
     const name = clusterKeyName(node);
     const sealed = await vault.get(name);
-    if (!sealed || !tokens || this.#settled?.equals(sealed)) return true;
+    if (!sealed || !tokens || this.#lastImportedBox?.equals(sealed)) return true;
     const keys = openClusterKeys(node, nodeKey, tokens, sealed);
     const inToken = keys.filter((key) => key instanceof TokenKey);
     for (const key of inToken) if (!(await key.ensureInToken())) return false;
@@ -123,9 +123,9 @@ export class ClusterKey {
       const own = { node, nodeKey: rawPublicKey(createPublicKey(nodeKey)), tokenKey };
       // Another gateway may have stored newer keys meanwhile. The next poll handles those.
       if (!(await vault.replace(name, sealed, await sealClusterKeys(own, keys, node)))) return true;
-      await forgetReplaced(vault, node);
+      await purgeReplacedValues(vault, node);
       await this.refresh();
-    } else this.#settled = Buffer.from(sealed);
+    } else this.#lastImportedBox = Buffer.from(sealed);
     return true;
   }
 
@@ -146,7 +146,7 @@ export class ClusterKey {
   }
 
   wrap(name: string, secret: Uint8Array): Promise<Buffer> {
-    return this.#wrapping.wrap(name, secret);
+    return this.#currentKey.wrap(name, secret);
   }
 
   /** Rejects with `unavailable` if none of this gateway's keys can unwrap the value. */
@@ -161,14 +161,14 @@ export class ClusterKey {
 
   /** Whether the value is wrapped with the current key. */
   isCurrent(name: string, wrapped: Uint8Array): boolean {
-    return this.#wrapping.hasWrapped(name, wrapped);
+    return this.#currentKey.hasWrapped(name, wrapped);
   }
 
   close(): void {
     for (const key of this.#keys) key.forget();
   }
 
-  get #wrapping(): AnyClusterKey {
+  get #currentKey(): AnyClusterKey {
     return this.#keys[0]!;
   }
 

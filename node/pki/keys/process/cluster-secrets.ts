@@ -27,11 +27,11 @@ import type { VaultKeys } from './vault-keys.ts';
 //
 // The newest series seals. Older ones still open what was sealed to them.
 
-export const FIRST_SERIES = 0;
+export const FIRST_KEY_VERSION = 0;
 
 /** The first series has no number in its name. */
-const nameOfSeries = (name: string, series: number): string =>
-  series === FIRST_SERIES ? name : `${name}/${series}`;
+const versionedName = (name: string, keyVersion: number): string =>
+  keyVersion === FIRST_KEY_VERSION ? name : `${name}/${keyVersion}`;
 
 export class SealingKeys {
   readonly #vaultKeys: VaultKeys;
@@ -46,35 +46,35 @@ export class SealingKeys {
   }
 
   /** Starts a series, unless this or another gateway already has. */
-  async begin(series: number): Promise<void> {
+  async begin(keyVersion: number): Promise<void> {
     const make = (): Buffer => newBoxKey().privateKey;
-    const pkcs8 = await this.#vaultKeys.secret(nameOfSeries(this.#name, series), make);
+    const pkcs8 = await this.#vaultKeys.secret(versionedName(this.#name, keyVersion), make);
     pkcs8.fill(0);
   }
 
   /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
-  async refresh(series: number): Promise<void> {
-    const all = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_SERIES, series]);
-    for (const item of all) {
-      if (this.#keys.has(item)) continue;
-      const pkcs8 = await this.#vaultKeys.existing(nameOfSeries(this.#name, item));
+  async refresh(keyVersion: number): Promise<void> {
+    const all = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_KEY_VERSION, keyVersion]);
+    for (const version of all) {
+      if (this.#keys.has(version)) continue;
+      const pkcs8 = await this.#vaultKeys.existing(versionedName(this.#name, version));
       if (!pkcs8) continue;
-      this.#keys.set(item, boxPrivateKey(pkcs8));
+      this.#keys.set(version, boxPrivateKey(pkcs8));
       pkcs8.fill(0);
     }
   }
 
   /** Opens the box at the start of a sealed file. Rejects with `malformed` if it is not sealed to this cluster. */
-  async openBox(box: Uint8Array): Promise<Buffer> {
-    return openWithSecret(await this.secretOf(box), box);
+  async openBox(sealedBox: Uint8Array): Promise<Buffer> {
+    return openWithSecret(await this.secretOf(sealedBox), sealedBox);
   }
 
   /** The secret for this box and all others with the same ephemeral key. Rejects like `openBox`. */
-  async secretOf(box: Uint8Array): Promise<BoxSecret> {
-    const found = this.#tryAll(box);
+  async secretOf(sealedBox: Uint8Array): Promise<BoxSecret> {
+    const found = this.#tryAll(sealedBox);
     if (found) return found;
     await this.refresh(this.#newest()); // It may have been sealed by a gateway that learnt of a new series first.
-    const retried = this.#tryAll(box);
+    const retried = this.#tryAll(sealedBox);
     if (!retried)
       throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
     return retried;
@@ -92,14 +92,14 @@ export class SealingKeys {
   }
 
   #newest(): number {
-    return Math.max(FIRST_SERIES, ...this.#keys.keys());
+    return Math.max(FIRST_KEY_VERSION, ...this.#keys.keys());
   }
 
-  #tryAll(box: Uint8Array): BoxSecret | null {
-    for (const series of [...this.#keys.keys()].sort((a, b) => b - a)) {
+  #tryAll(sealedBox: Uint8Array): BoxSecret | null {
+    for (const keyVersion of [...this.#keys.keys()].sort((a, b) => b - a)) {
       try {
-        const secret = boxSecretOf(this.#keys.get(series)!, box);
-        openWithSecret(secret, box);
+        const secret = boxSecretOf(this.#keys.get(keyVersion)!, sealedBox);
+        openWithSecret(secret, sealedBox);
         // Return a copy: the cached secret is zeroed on eviction, possibly before this one is sent.
         return { ...secret, shared: Uint8Array.from(secret.shared) };
       } catch {
@@ -120,7 +120,7 @@ export class ClusterSecrets {
   readonly spool: SealingKeys;
   readonly decisions: SealingKeys;
   readonly #vaultKeys: VaultKeys;
-  #macSeries = -1;
+  #macKeyVersion = -1;
   #macKey: Buffer = Buffer.alloc(0);
 
   constructor(vaultKeys: VaultKeys) {
@@ -134,8 +134,8 @@ export class ClusterSecrets {
    * loaded now is loaded on first use.
    */
   async load(): Promise<void> {
-    await this.#beginMail(FIRST_SERIES);
-    await this.refresh(FIRST_SERIES);
+    await this.#createMailKeys(FIRST_KEY_VERSION);
+    await this.refresh(FIRST_KEY_VERSION);
   }
 
   /**
@@ -143,38 +143,40 @@ export class ClusterSecrets {
    * which does not need this key.
    */
   async beginDecisions(): Promise<void> {
-    await this.decisions.begin(FIRST_SERIES);
-    await this.decisions.refresh(FIRST_SERIES);
+    await this.decisions.begin(FIRST_KEY_VERSION);
+    await this.decisions.refresh(FIRST_KEY_VERSION);
   }
 
   /** Starts a series, unless this or another gateway already has. */
-  async begin(series: number): Promise<void> {
-    await this.#beginMail(series);
-    await this.decisions.begin(series);
+  async begin(keyVersion: number): Promise<void> {
+    await this.#createMailKeys(keyVersion);
+    await this.decisions.begin(keyVersion);
   }
 
-  async #beginMail(series: number): Promise<void> {
-    await this.spool.begin(series);
-    const mac = await this.#vaultKeys.secret(nameOfSeries(MAC, series), () => randomBytes(MAC_KEY_BYTES));
+  async #createMailKeys(keyVersion: number): Promise<void> {
+    await this.spool.begin(keyVersion);
+    const mac = await this.#vaultKeys.secret(versionedName(MAC, keyVersion), () =>
+      randomBytes(MAC_KEY_BYTES),
+    );
     mac.fill(0);
   }
 
   /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
-  async refresh(series: number): Promise<void> {
-    await this.spool.refresh(series);
-    await this.decisions.refresh(series);
-    const macs = [...(await this.#vaultKeys.series(MAC)), FIRST_SERIES, series];
-    for (const item of macs.sort((a, b) => b - a)) {
-      if (item <= this.#macSeries) return;
-      const key = await this.#vaultKeys.existing(nameOfSeries(MAC, item));
+  async refresh(keyVersion: number): Promise<void> {
+    await this.spool.refresh(keyVersion);
+    await this.decisions.refresh(keyVersion);
+    const macs = [...(await this.#vaultKeys.series(MAC)), FIRST_KEY_VERSION, keyVersion];
+    for (const version of macs.sort((a, b) => b - a)) {
+      if (version <= this.#macKeyVersion) return;
+      const key = await this.#vaultKeys.existing(versionedName(MAC, version));
       if (!key) continue;
-      this.#macSeries = item;
+      this.#macKeyVersion = version;
       this.#macKey = key;
     }
   }
 
   async statusMac(data: Uint8Array): Promise<Buffer> {
-    if (this.#macSeries < FIRST_SERIES) await this.load();
+    if (this.#macKeyVersion < FIRST_KEY_VERSION) await this.load();
     return createHmac('sha256', createSecretKey(this.#macKey)).update(data).digest();
   }
 

@@ -14,7 +14,7 @@ import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardRequest, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
-import type { HsmKeyTestResult, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
+import type { GeneratedHsmKey, HsmKeyTestResult, KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -72,7 +72,7 @@ export interface HsmKeysDeps {
 }
 
 /** By the type of the key. Every key is generated with permission to sign, including decryption keys. */
-const PROOFS: Readonly<Record<string, SignatureScheme>> = {
+const TEST_SCHEMES: Readonly<Record<string, SignatureScheme>> = {
   rsa: { scheme: 'rsa-pkcs1', hash: 'sha256' },
   ec: { scheme: 'ecdsa', hash: 'sha256' },
   ed25519: { scheme: 'ed25519' },
@@ -89,16 +89,16 @@ export class HsmKeys {
   }
 
   /** Generates the key in this gateway's HSM, or in another gateway's if it has none. */
-  async generate(keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
+  async generate(keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
     if (this.#deps.hsm) return this.#generateLocally(this.#deps.hsm, keyId, algorithm);
-    return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as MadeInHsm;
+    return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as GeneratedHsmKey;
   }
 
   async use(key: HsmKeyRef, operation: KeyOperation): Promise<Uint8Array> {
-    const { keyId, residence } = key;
+    const { keyId, residence: uriByGateway } = key;
     const { node, hsm } = this.#deps;
-    const uri = residence[node];
-    const others = Object.keys(residence).filter((gateway) => gateway !== node);
+    const uri = uriByGateway[node];
+    const others = Object.keys(uriByGateway).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
       try {
         return verifyResult(key, operation, await useLocally(hsm, uri, operation));
@@ -168,7 +168,7 @@ export class HsmKeys {
     return useLocally(hsm, uri, operation);
   }
 
-  async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
+  async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
     const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(rethrowAsKeysError);
     return { keyId, publicKey, gateway: this.#deps.node, uri };
   }
@@ -188,9 +188,9 @@ async function counted<T>(counts: { operations: number; failed: number }, run: (
   }
 }
 
-export function hsmKeyRef(keyId: string, publicKey: Uint8Array, residence: HsmKeyUris): HsmKeyRef {
+export function hsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGateway: HsmKeyUris): HsmKeyRef {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
-  return { form: 'resident', keyId, publicKey: key, residence };
+  return { form: 'resident', keyId, publicKey: key, residence: uriByGateway };
 }
 
 const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
@@ -202,7 +202,7 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
 async function testKeyIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HsmKeyTestResult> {
   const uri = await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
-  const scheme = PROOFS[publicKey.asymmetricKeyType ?? ''];
+  const scheme = TEST_SCHEMES[publicKey.asymmetricKeyType ?? ''];
   if (!scheme) return { kind: 'unproved' };
   const tbs = Buffer.concat([Buffer.from('Sealgate looks for a key\0'), randomBytes(CHALLENGE_BYTES)]);
   try {

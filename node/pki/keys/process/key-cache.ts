@@ -21,8 +21,8 @@ import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
-const OPEN_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
-const OPEN_MS_MAX = 10 * 60_000;
+const CACHED_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
+const CACHE_MS_MAX = 10 * 60_000;
 const HSM_KEY_CACHE_MS = 5_000; // Short, because another gateway may soon be able to reach the key too.
 /** The event that carries a key's secret is the first of its stream. */
 const SECRET_VERSION = 1;
@@ -37,7 +37,7 @@ export type OpenedKey =
 const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
 
 const recordedPublicKey = z.object({ publicKey: z.base64url() });
-const recordedResidence = z.object({ resident: z.record(z.string(), z.string()).default({}) });
+const recordedHsmUris = z.object({ resident: z.record(z.string(), z.string()).default({}) });
 const recordedGateway = z.object({ gateway: z.string() });
 const recordedHandle = recordedGateway.extend({ uri: z.string() });
 
@@ -49,7 +49,9 @@ export class KeyCache {
   readonly #lent = new Map<string, { readonly key: OpenedKey; readonly untilMs: number }>();
   /** HSM keys that were just generated. The log takes precedence once it has them. */
   readonly #unrecorded = new Map<string, HsmKeyRef>();
-  readonly #open = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({ max: OPEN_KEYS_MAX });
+  readonly #decrypted = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({
+    max: CACHED_KEYS_MAX,
+  });
 
   constructor(
     ledger: Pick<LedgerPort, 'readStream'>,
@@ -69,7 +71,7 @@ export class KeyCache {
     const lent = this.#lent.get(keyId);
     if (lent && this.#now() < lent.untilMs) return lent.key;
     this.#lent.delete(keyId);
-    const cached = this.#open.get(keyId);
+    const cached = this.#decrypted.get(keyId);
     if (cached && this.#now() < cached.untilMs) return cached.key;
     const entry = this.#cache(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
@@ -90,7 +92,7 @@ export class KeyCache {
     const keyId = keyIdOf(eventRef);
     try {
       await this.refuseKnown(keyId);
-      const key = await openForm(form, Buffer.from(secret));
+      const key = await parsePrivateKey(form, Buffer.from(secret));
       const sealed = await this.#vaultKeys.seal(subject, eventRef, form, secret);
       this.#cache(keyId, Promise.resolve(key));
       return sealed;
@@ -108,14 +110,14 @@ export class KeyCache {
   /** Makes a newly generated HSM key usable before its event is recorded. */
   cacheHsmKey(key: HsmKeyRef): void {
     this.#unrecorded.set(key.keyId, key);
-    setTimeout(() => this.#unrecorded.delete(key.keyId), OPEN_MS_MAX).unref();
+    setTimeout(() => this.#unrecorded.delete(key.keyId), CACHE_MS_MAX).unref();
   }
 
   /** An HSM key's URI on each gateway. Rejects with `no-such-key` for a non-HSM key. */
   async residenceOf(keyId: string): Promise<HsmKeyUris> {
-    const residence = await this.#residenceInLog(keyId);
-    if (!residence) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
-    return residence;
+    const uriByGateway = await this.#hsmUrisInLog(keyId);
+    if (!uriByGateway) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
+    return uriByGateway;
   }
 
   lend(keyId: string, key: KeyObject, forMs: number): void {
@@ -124,7 +126,7 @@ export class KeyCache {
   }
 
   forget(keyId: string): void {
-    this.#open.delete(keyId);
+    this.#decrypted.delete(keyId);
     this.#lent.delete(keyId);
   }
 
@@ -137,35 +139,35 @@ export class KeyCache {
   }
 
   #cache(keyId: string, key: Promise<OpenedKey>): { key: Promise<OpenedKey>; untilMs: number } {
-    const entry = { key, untilMs: this.#now() + OPEN_MS_MAX };
-    this.#open.set(keyId, entry);
+    const entry = { key, untilMs: this.#now() + CACHE_MS_MAX };
+    this.#decrypted.set(keyId, entry);
     key.catch(() => {
-      if (this.#open.get(keyId) === entry) this.#open.delete(keyId);
+      if (this.#decrypted.get(keyId) === entry) this.#decrypted.delete(keyId);
     });
     return entry;
   }
 
   /** Null for a key that is sealed in the log; empty for an HSM key that no gateway can currently reach. */
-  async #residenceInLog(keyId: string): Promise<HsmKeyUris | null> {
+  async #hsmUrisInLog(keyId: string): Promise<HsmKeyUris | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
-    const created = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
-    const residence = { ...(created?.success && created.data.resident) };
-    let isResident = Object.keys(residence).length > 0;
+    const created = first && recordedHsmUris.safeParse(parseCanonicalJson(first.payload));
+    const uriByGateway = { ...(created?.success && created.data.resident) };
+    let isInHsm = Object.keys(uriByGateway).length > 0;
     for (const { kind, payload } of later) {
       if (kind === 'KeyErased') throw new KeysError('no-such-key', `key ${keyId} was erased`);
       if (kind === 'KeyHandleAdded') {
         const { gateway, uri } = recordedHandle.parse(parseCanonicalJson(payload));
-        residence[gateway] = uri;
-        isResident = true;
+        uriByGateway[gateway] = uri;
+        isInHsm = true;
       } else if (kind === 'KeyHandleWithdrawn')
-        delete residence[recordedGateway.parse(parseCanonicalJson(payload)).gateway];
+        delete uriByGateway[recordedGateway.parse(parseCanonicalJson(payload)).gateway];
     }
-    return isResident ? residence : null;
+    return isInHsm ? uriByGateway : null;
   }
 
   async #openFromLog(keyId: string): Promise<OpenedKey> {
-    const residence = await this.#residenceInLog(keyId);
-    if (residence) return hsmKeyRef(keyId, await this.publicKeyOf(keyId), residence);
+    const uriByGateway = await this.#hsmUrisInLog(keyId);
+    if (uriByGateway) return hsmKeyRef(keyId, await this.publicKeyOf(keyId), uriByGateway);
     const unrecorded = this.#unrecorded.get(keyId);
     if (unrecorded) return unrecorded;
     const stream = keyStream(keyId);
@@ -177,7 +179,7 @@ export class KeyCache {
     }
     const eventRef = { stream, version: first.version, kind: first.kind };
     const opened = await this.#vaultKeys.open(secretOfRecord(payload.data.secret), eventRef);
-    return openForm(opened.form, opened.secret);
+    return parsePrivateKey(opened.form, opened.secret);
   }
 }
 
@@ -191,7 +193,7 @@ export function keyIdOf(eventRef: SecretEventRef): string {
 }
 
 /** Zeroes `secret`. */
-async function openForm(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
+async function parsePrivateKey(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
   try {
     if (form === 'password') throw new Error('a password');
     if (form === 'openpgp') return { form, key: await readOpenPgpSecret(Uint8Array.from(secret)) };

@@ -26,7 +26,7 @@ import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.ts';
+import { type ClusterKey, clusterKeyName, purgeReplacedValues } from './cluster-key.ts';
 import type { KeyReplacer } from './replace-cluster-key.ts';
 
 const POLL_MS = 2000;
@@ -34,7 +34,7 @@ const MARKER_BYTES = 16; // The marker is random because the vault rejects a val
 const JOB = 'key-replacement'; // The same lock as for the rotation after a gateway is removed.
 
 /** This vault entry exists while a gateway's token lacks the cluster key. */
-const wantedName = (node: string): string => `cluster-key-wanted/${node}`;
+const keyRequestName = (node: string): string => `cluster-key-wanted/${node}`;
 
 export interface MasterKeyJobPorts {
   readonly node: string;
@@ -92,7 +92,7 @@ export class MasterKeyJob {
   async poll(): Promise<void> {
     try {
       const state = await this.#ports.token.publish();
-      if (state.home === 'token' || state.move) await this.#settle();
+      if (state.home === 'token' || state.move) await this.#importOrRequestKey();
       if (state.move) await this.#move(state, state.move);
       else if (state.moves > this.#movesApplied) await this.#applyMove(state);
       if (!state.move && state.home === 'token') await this.#distribute(state);
@@ -112,8 +112,8 @@ export class MasterKeyJob {
   }
 
   async #move(state: KeyStoreState, { number, to }: KeyMove): Promise<void> {
-    const { node, ledger, replacing, log, leads } = this.#ports;
-    if (!(await leads(JOB))) return;
+    const { node, ledger, replacing: keyReplacer, log, leads: isLeader } = this.#ports;
+    if (!(await isLeader(JOB))) return;
     const { holders, removals } = await this.#gateways(state);
     // A token may have been swapped since the move was started.
     const unsuitable = state.tokens.find(
@@ -126,7 +126,7 @@ export class MasterKeyJob {
         `a token lacks ${unsuitable.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
       );
     const series = secretsVersion(state, removals);
-    const wrapped = await replacing.run({ replacement: `move-${number}`, series, holders, moveTo: to });
+    const wrapped = await keyReplacer.run({ replacement: `move-${number}`, series, holders, moveTo: to });
     const at = Date.now();
     const begun = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
       ({ kind }) => kind === 'ClusterKeyMoveBegun',
@@ -147,16 +147,16 @@ export class MasterKeyJob {
     const { removals } = await this.#gateways(state);
     await clusterKey.refresh();
     await takeSecrets(secretsVersion(state, removals));
-    await forgetReplaced(ledger.vault, node);
+    await purgeReplacedValues(ledger.vault, node);
     this.#movesApplied = state.moves;
   }
 
-  async #settle(): Promise<void> {
+  async #importOrRequestKey(): Promise<void> {
     const { node, ledger, clusterKey, token } = this.#ports;
     const hasKey = await clusterKey.settle();
     token.noteClusterKey(hasKey);
     if (hasKey) return;
-    await ledger.vault.put(wantedName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
+    await ledger.vault.put(keyRequestName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
       'unavailable',
       'the HSM does not have the cluster key; another gateway will transfer it once its token trusts this one: sealgate hsm move-in --dry-run',
@@ -173,11 +173,11 @@ export class MasterKeyJob {
     const allowed = [...own.trusts, ...sharing.map((published) => published.node)];
     for (const holder of holders.filter((item) => allowed.includes(item.node))) {
       const name = clusterKeyName(holder.node);
-      const isWanted = (await ledger.vault.get(wantedName(holder.node))) !== null;
-      if (!isWanted && (await ledger.vault.get(name))) continue;
+      const isRequested = (await ledger.vault.get(keyRequestName(holder.node))) !== null;
+      if (!isRequested && (await ledger.vault.get(name))) continue;
       await clusterKey.refresh();
       await clusterKey.give([holder], clusterKey.keys);
-      if (isWanted) await ledger.vault.delete(wantedName(holder.node));
+      if (isRequested) await ledger.vault.delete(keyRequestName(holder.node));
       log.info({ gateway: holder.node }, 'cluster key transferred to the HSM of another gateway');
     }
   }
@@ -204,7 +204,7 @@ type TokenFacts = Omit<GatewayToken, 'node' | 'trusts'>;
 export class OwnToken {
   readonly #ports: OwnTokenPorts;
   /** Read once, from the first token that responds. The token can only change with a restart. */
-  #known: TokenFacts | null = null;
+  #tokenFacts: TokenFacts | null = null;
   #lacksClusterKey = false;
 
   constructor(ports: OwnTokenPorts) {
@@ -224,13 +224,13 @@ export class OwnToken {
     const { node, ledger, hsm } = this.#ports;
     const stored = await ledger.readStream(KEY_STORE_STREAM);
     const state = foldStream(keyStoreDecider, stored);
-    this.#known ??= await this.#readToken().catch((error: Error) => {
+    this.#tokenFacts ??= await this.#readToken().catch((error: Error) => {
       // A token that holds the key stays in service even if it is too full for a test key.
       if (state.home === 'token') return null;
       throw error;
     });
-    if (!this.#known) return state;
-    const { wrappingKey } = this.#known;
+    if (!this.#tokenFacts) return state;
+    const { wrappingKey } = this.#tokenFacts;
     const published = state.tokens.find((item) => item.node === node);
     const before = published?.wrappingKey === wrappingKey ? published.trusts : [];
     const trusts: string[] = [];
@@ -241,7 +241,7 @@ export class OwnToken {
       if (await (before.includes(other.node) ? pending.catch(() => true) : pending)) trusts.push(other.node);
     }
     const at = Date.now();
-    const own = { node, ...this.#known, trusts };
+    const own = { node, ...this.#tokenFacts, trusts };
     const isCopy =
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;

@@ -13,12 +13,12 @@ export function nodeAuthorities(
   vaultKeys: VaultKeys,
 ): Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'> {
   const generate = () => generateKeyPairSync('ec', { namedCurve: CURVE });
-  const keyOf = (authority: NodeAuthorityName, series: number): Promise<KeyObject> =>
-    vaultKeys.privateKey(`node-ca/${authority}-${series}`, generate);
+  const keyOf = (authority: NodeAuthorityName, keyVersion: number): Promise<KeyObject> =>
+    vaultKeys.privateKey(`node-ca/${authority}-${keyVersion}`, generate);
   return {
-    nodeAuthorityKey: async ({ authority, series }) =>
-      createPublicKey(await keyOf(authority, series)).export({ format: 'der', type: 'spki' }),
-    signAsNodeAuthority: async ({ authority, series, scheme, tbs }) =>
-      signWith({ form: 'pkcs8', key: await keyOf(authority, series) }, scheme, tbs),
+    nodeAuthorityKey: async ({ authority, series: keyVersion }) =>
+      createPublicKey(await keyOf(authority, keyVersion)).export({ format: 'der', type: 'spki' }),
+    signAsNodeAuthority: async ({ authority, series: keyVersion, scheme, tbs }) =>
+      signWith({ form: 'pkcs8', key: await keyOf(authority, keyVersion) }, scheme, tbs),
   };
 }

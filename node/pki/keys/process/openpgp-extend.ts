@@ -2,7 +2,7 @@
 import type { PrivateKey } from 'openpgp';
 import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { openPackets } from './openpgp-packet.ts';
+import { unlockedPackets } from './openpgp-packet.ts';
 
 const RSA_BITS_MIN = 3072; // The size of new keys. An old RSA or DSA primary key may be shorter.
 
@@ -15,7 +15,7 @@ interface ExtendedKey {
 
 /** Rejects with `no-such-key` if the primary secret key, which is needed to bind a subkey, is missing. */
 export async function extendedOpenPgpKey(key: PrivateKey): Promise<ExtendedKey> {
-  if (!openPackets(key).some((packet) => packet === key.keyPacket))
+  if (!unlockedPackets(key).some((packet) => packet === key.keyPacket))
     throw new KeysError('no-such-key', 'the secret of the primary key is kept elsewhere');
   const { bits } = key.keyPacket.getAlgorithmInfo();
   // The subkey has no expiry of its own, so it expires and is extended with the primary key.

@@ -5,7 +5,7 @@ import { fingerprintOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { packetsOf, packet as packetWith, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { type EcParams, openPackets, type SecretPacket } from './openpgp-packet.ts';
+import { type EcParams, type SecretPacket, unlockedPackets } from './openpgp-packet.ts';
 
 // GnuPG 2.1.5 and others wrote elliptic-curve secret scalars with leading zero octets, which RFC 9580 §3.2 forbids and
 // openpgp.js rejects ("Error reading MPIs"). Removing them does not change the value.
@@ -124,7 +124,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
       throw new KeysError(isWrongPassword ? 'wrong-password' : 'malformed', (error as Error).message);
     }
   }
-  const packets = openPackets(key);
+  const packets = unlockedPackets(key);
   if (packets.length === 0) throw new KeysError('malformed', 'the key holds no secret');
   for (const packet of packets) {
     const { bits = RSA_BITS_MIN } = packet.getAlgorithmInfo();
@@ -173,7 +173,7 @@ function toNewKey(key: PrivateKey): NewOpenPgpKey {
     secretKey: key.write(),
     publicKey: key.toPublic().write(),
     fingerprint: key.getFingerprint(),
-    secretParts: openPackets(key).map((packet) => packet.getFingerprint()),
+    secretParts: unlockedPackets(key).map((packet) => packet.getFingerprint()),
   };
 }
 

@@ -34,7 +34,7 @@ export function paramsOf<T>(packet: SecretPacket): T {
 }
 
 /** The key's packets whose secret is present and decrypted. */
-export function openPackets(key: PrivateKey): SecretPacket[] {
+export function unlockedPackets(key: PrivateKey): SecretPacket[] {
   return [key.keyPacket, ...key.subkeys.map((subkey) => subkey.keyPacket)].filter(
     (packet): packet is SecretPacket => 'privateParams' in packet && packet.privateParams !== null,
   );

@@ -17,7 +17,7 @@ import {
 } from 'openpgp';
 import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
 import { keyObjectOf } from './openpgp-key-object.ts';
-import { openPackets, type SecretPacket } from './openpgp-packet.ts';
+import { type SecretPacket, unlockedPackets } from './openpgp-packet.ts';
 
 /**
  * Private key operations per message. A normal message needs one, but each anonymous recipient costs another, and an
@@ -44,7 +44,7 @@ export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<
     if (!(found instanceof PublicKeyEncryptedSessionKeyPacket)) continue;
     const packet = found as unknown as Pkesk;
     const anonymous = packet.publicKeyID.isWildcard();
-    for (const secret of anonymous ? packetsToTry(key, packet) : packetsNamed(key, packet)) {
+    for (const secret of anonymous ? packetsToTry(key, packet) : packetsByKeyId(key, packet)) {
       trials += 1;
       if (trials > TRIALS_MAX) return rejected;
       if (trials > 1) await setImmediate();
@@ -56,12 +56,12 @@ export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<
   return rejected;
 }
 
-const packetsNamed = (key: PrivateKey, packet: Pkesk): SecretPacket[] =>
-  openPackets(key).filter((secret) => secret.getKeyID().toHex() === packet.publicKeyID.toHex());
+const packetsByKeyId = (key: PrivateKey, packet: Pkesk): SecretPacket[] =>
+  unlockedPackets(key).filter((secret) => secret.getKeyID().toHex() === packet.publicKeyID.toHex());
 
 /** For an anonymous recipient: the subkeys with its algorithm, or the primary key if there are none. */
 function packetsToTry(key: PrivateKey, packet: Pkesk): SecretPacket[] {
-  const matching = openPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
+  const matching = unlockedPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
   const subkeys = matching.filter((secret) => secret !== key.keyPacket);
   return subkeys.length > 0 ? subkeys : matching;
 }

@@ -28,10 +28,10 @@ import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
 /** An operator views it immediately. An old record must not authorise viewing it again. */
-const SHOWN_WITHIN_MS = 120_000;
+const REVEAL_WINDOW_MS = 120_000;
 
 const recordedPassword = z.object({ origin: z.string(), secret: recordedSecretSchema });
-const recordedShowing = z.object({ password: z.number().int().positive() });
+const recordedReveal = z.object({ password: z.number().int().positive() });
 
 interface OpenedPassword {
   readonly password: string;
@@ -90,10 +90,10 @@ export class PdfPasswords {
   /** Reveals a password to an operator. `shownVersion` is the version of the just-recorded event that says who and why. */
   async show(stream: string, shownVersion: number): Promise<string> {
     const event = await this.#eventOf(stream, shownVersion, 'PdfPasswordShown');
-    if (Math.abs(this.#nowMs() - event.atMs) > SHOWN_WITHIN_MS || event.reason === '') {
+    if (Math.abs(this.#nowMs() - event.atMs) > REVEAL_WINDOW_MS || event.reason === '') {
       throw new KeysError('malformed', 'no reason was recorded for this request');
     }
-    const { password } = recordedShowing.parse(parseCanonicalJson(event.payload));
+    const { password } = recordedReveal.parse(parseCanonicalJson(event.payload));
     return (await this.open(stream, password)).password;
   }
 

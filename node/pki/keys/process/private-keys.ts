@@ -20,7 +20,7 @@ import {
 import { nodeAuthorities } from './node-authorities.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
-import { openPackets } from './openpgp-packet.ts';
+import { unlockedPackets } from './openpgp-packet.ts';
 import { type PdfPasswords, pdfMailboxName } from './pdf-passwords.ts';
 import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './pkcs8-keys.ts';
 import {
@@ -60,8 +60,18 @@ export interface KeysDeps {
 }
 
 export function privateKeys(deps: KeysDeps): KeysPort {
-  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, replacing, passwords, webmail } =
-    deps;
+  const {
+    keys,
+    hsmKeys,
+    cluster,
+    statusKey,
+    vault,
+    vaultKeys,
+    clusterKey,
+    replacing: keyReplacer,
+    passwords,
+    webmail,
+  } = deps;
 
   async function sealKey(
     created: { pkcs8: Buffer; publicKey: Uint8Array },
@@ -160,7 +170,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     openPgpSessionKey: async ({ keyId, pkesk }) => sessionKeyOf(openPgpOf(await keys.get(keyId)), pkesk),
     openPgpSign: async (request) => {
       const key = openPgpOf(await keys.get(request.keyId));
-      const packet = openPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
+      const packet = unlockedPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
       const signer = packet && (await keyObjectOf(packet));
       if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
       return signatureValue(packet.algorithm, signer, request);
@@ -174,10 +184,10 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       await clusterKey.give([holder], clusterKey.keys);
     },
     ...nodeAuthorities(vaultKeys),
-    replaceClusterKey: async (request) => ({ wrapped: await replacing.run({ ...request, moveTo: null }) }),
+    replaceClusterKey: async (request) => ({ wrapped: await keyReplacer.run({ ...request, moveTo: null }) }),
     refreshSecrets: ({ series }) => deps.takeSecrets(series),
     masterKeyProblem: async () => deps.masterKeyProblem(),
-    replacementProgress: async () => replacing.progress,
+    replacementProgress: async () => keyReplacer.progress,
     makePdfPassword: ({ form, bits, subject, eventRef }) => passwords.make(form, bits, subject, eventRef),
     sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),

@@ -23,7 +23,7 @@ import type { ClusterSecrets } from './cluster-secrets.ts';
 
 const STATE = 'key-replacement';
 /** The name prefixes of the values wrapped with the cluster key. */
-const WRAPPED = [
+const WRAPPED_PREFIXES = [
   'data-key/',
   'spool-key',
   'mac-key/',
@@ -78,13 +78,13 @@ export class KeyReplacer {
   }
 
   async #rotate(request: ReplacementRequest): Promise<number> {
-    const { replacement, series, holders, moveTo } = request;
+    const { replacement, series: keyVersion, holders, moveTo } = request;
     await this.#clusterKey.refresh();
     let state = (await this.#readState(replacement)) ?? (await this.#spread(request));
     if (state.phase === 'switch') state = await this.#switch(state, holders);
     let wrapped = 0;
     if (state.phase === 'wrap') {
-      await this.#secrets.begin(series);
+      await this.#secrets.begin(keyVersion);
       wrapped = await this.#rewrap();
       state = await this.#writeState({ ...state, phase: moveTo ? 'drop' : 'done' });
     }
@@ -112,17 +112,17 @@ export class KeyReplacer {
     const storeKind = moveTo ?? this.#clusterKey.storeKind;
     // Includes the holders, because one removed since the last attempt may know that attempt's key.
     const purpose = JSON.stringify([replacement, storeKind, ...holders.map(({ node }) => node)]);
-    const fresh = await this.#clusterKey.make(storeKind, purpose);
-    const [wrapping, ...older] = this.#clusterKey.keys.filter(({ id }) => id !== fresh.id);
-    await this.#distribute([wrapping!, fresh, ...older].slice(0, CLUSTER_KEYS_MAX), holders);
-    return this.#writeState({ v: 1, replacement, phase: 'switch', keyId: fresh.id });
+    const newKey = await this.#clusterKey.make(storeKind, purpose);
+    const [currentKey, ...older] = this.#clusterKey.keys.filter(({ id }) => id !== newKey.id);
+    await this.#distribute([currentKey!, newKey, ...older].slice(0, CLUSTER_KEYS_MAX), holders);
+    return this.#writeState({ v: 1, replacement, phase: 'switch', keyId: newKey.id });
   }
 
   async #switch(state: State, holders: readonly ClusterKeyHolder[]): Promise<State> {
     const { keys } = this.#clusterKey;
-    const fresh = keys.find(({ id }) => id === state.keyId);
-    if (!fresh) throw new KeysError('unavailable', 'the new cluster key has not reached this gateway yet');
-    await this.#distribute([fresh, ...keys.filter((key) => key !== fresh)], holders);
+    const newKey = keys.find(({ id }) => id === state.keyId);
+    if (!newKey) throw new KeysError('unavailable', 'the new cluster key has not reached this gateway yet');
+    await this.#distribute([newKey, ...keys.filter((key) => key !== newKey)], holders);
     return this.#writeState({ ...state, phase: 'wrap' });
   }
 
@@ -133,10 +133,10 @@ export class KeyReplacer {
 
   /** After a move, the old keys must remain neither in a box nor in the database's old versions. */
   async #dropOlder(state: State, holders: readonly ClusterKeyHolder[]): Promise<void> {
-    const [wrapping] = this.#clusterKey.keys;
-    if (wrapping?.id !== state.keyId)
+    const [currentKey] = this.#clusterKey.keys;
+    if (currentKey?.id !== state.keyId)
       throw new KeysError('unavailable', 'the new cluster key is not active on this gateway yet');
-    await this.#clusterKey.give(holders, [wrapping]);
+    await this.#clusterKey.give(holders, [currentKey]);
     // Catch values that a lagging gateway wrapped with an older key, while this process still has it.
     await this.#rewrap();
     await this.#clusterKey.refresh();
@@ -146,7 +146,7 @@ export class KeyReplacer {
   async #rewrap(): Promise<number> {
     let wrapped = 0;
     for (;;) {
-      const names = (await Promise.all(WRAPPED.map((prefix) => this.#vault.names(prefix)))).flat();
+      const names = (await Promise.all(WRAPPED_PREFIXES.map((prefix) => this.#vault.names(prefix)))).flat();
       let old = 0;
       for (const [i, name] of names.entries()) {
         const value = await this.#vault.get(name);

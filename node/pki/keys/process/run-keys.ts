@@ -67,22 +67,22 @@ export async function runKeys(
     if (clusterKey.storeKind !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
-  const replacing = new KeyReplacer(vault, clusterKey, cluster);
+  const keyReplacer = new KeyReplacer(vault, clusterKey, cluster);
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
   const gateways = forwardingClient(layout);
   const hsmKeys = new HsmKeys({ node, hsm, ask: gateways.ask });
-  const takeSecrets = async (series: number): Promise<void> => {
-    await cluster.refresh(series);
+  const takeSecrets = async (keyVersion: number): Promise<void> => {
+    await cluster.refresh(keyVersion);
     cluster.publish(layout);
   };
   const masterKeyJob =
     token &&
     ownToken &&
     new MasterKeyJob({
-      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing, log },
+      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing: keyReplacer, log },
       ledger: { ...ledger, append: token.append },
       leads: (job) => token.leads(job),
       takeSecrets,
@@ -98,7 +98,7 @@ export async function runKeys(
     vault,
     vaultKeys,
     clusterKey,
-    replacing,
+    replacing: keyReplacer,
     passwords,
     webmail,
   });

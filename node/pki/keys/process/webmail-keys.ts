@@ -25,7 +25,7 @@ import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
-const SHOWN_WITHIN_MS = 120_000; // An operator views it immediately.
+const REVEAL_WINDOW_MS = 120_000; // An operator views it immediately.
 const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
 
 const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
@@ -75,7 +75,7 @@ export class WebmailKeys {
   /** Like `password`, for an operator. Requires that the reset event was just recorded, with a reason. */
   async show(stream: string, version: number): Promise<string> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
-    const isRecent = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
+    const isRecent = event && Math.abs(Date.now() - event.atMs) <= REVEAL_WINDOW_MS;
     if (!isRecent || event.kind !== PASSWORD_RESET || event.reason === '')
       throw new KeysError('malformed', 'no reason was recorded for this request');
     return this.password(stream, version);

@@ -27,7 +27,7 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
@@ -207,7 +207,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     },
     /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly WaitingRequest[]> =>
-      (await readIssuing({ ledger })).state.requests.map(toPendingRequest),
+      (await readIssuingCas({ ledger })).state.requests.map(toPendingRequest),
     /** Creates a CSR (PKCS#10, PEM) for a user's certificate from another CA. The issued certificate is imported afterwards. */
     async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
       const address = addressOf(request.address);
@@ -249,7 +249,7 @@ const rootKeyOfflineError = (): AdminRefusal =>
 
 async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
   const { models, ledger } = deps;
-  const { state } = await readIssuing({ ledger });
+  const { state } = await readIssuingCas({ ledger });
   const nowMs = clockOf(deps);
   const inUse = new Map<string, number>();
   for (const { authorityId, status, facts } of models.certificates.all()) {

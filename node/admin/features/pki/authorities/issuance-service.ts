@@ -17,7 +17,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, refusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
 
@@ -93,7 +93,7 @@ export function issuanceService(deps: ServiceDeps) {
     /** May require four-eyes approval. */
     async beginReissue(plan: ReissuePlan, by: Actor) {
       const { scope } = plan;
-      const { people: issuingCa } = (await readIssuing({ ledger })).state;
+      const { people: issuingCa } = (await readIssuingCas({ ledger })).state;
       if (scope.kind === 'authority' && scope.authorityId === issuingCa) {
         throw new AdminRefusal(
           'not-allowed',

@@ -6,7 +6,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { kindOf } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
@@ -76,7 +76,7 @@ export async function exportFile(
   const known = findCertificate(models, fingerprint);
   if (known) {
     const certificate = readCertificate(fromBase64Url(known.facts.der));
-    const chain = () => [certificate, ...issuersAbove(models, certificate)].map(({ der }) => der);
+    const chain = () => [certificate, ...knownIssuerChain(models, certificate)].map(({ der }) => der);
     return certificateFile(known, format, chain);
   }
   const partner = models.partnerKeys.get(fingerprint);

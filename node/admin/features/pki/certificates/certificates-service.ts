@@ -21,7 +21,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { type ExpiryRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
-import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -177,7 +177,7 @@ export function certificatesService(deps: CertificatesDeps) {
 async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
-  const { people, servers } = (await readIssuing({ ledger })).state;
+  const { people, servers } = (await readIssuingCas({ ledger })).state;
   if (![people, servers].includes(authority.facts.authorityId)) return;
   throw new AdminRefusal(
     'not-allowed',

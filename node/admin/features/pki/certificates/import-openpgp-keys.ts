@@ -3,7 +3,7 @@
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
-import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
+import type { TransferableKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { ownKeyNote } from './import-notes.ts';
@@ -20,7 +20,7 @@ export interface OpenedOpenPgpKey {
 
 export async function openOpenPgpKey(
   { keys }: ServiceDeps,
-  { octets: secretKey }: OneKey,
+  { octets: secretKey }: TransferableKey,
   passphrase: string,
 ): Promise<OpenedOpenPgpKey> {
   const { subject, eventRef } = newSealTarget();

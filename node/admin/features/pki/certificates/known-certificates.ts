@@ -2,12 +2,12 @@
  * All certificates that the admin server shows: those in certificate streams, and those of our own CAs, which are in
  * the CA streams.
  */
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
-import type { KnownCertificate } from '#projections/certificates.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type KnownCertificate } from '#projections/certificates.ts';
+import { type ReadModels } from '#projections/read-models.ts';
 
 /** The fingerprint in `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
 export const fingerprintIn = (id: string): string => id.slice(id.indexOf('/') + 1);
@@ -40,7 +40,7 @@ export function isTrustedAuthority(
   models: ReadModels,
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
-  const issuers = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
+  const issuers = knownIssuerChain(models, readCertificate(fromBase64Url(authority.facts.der)));
   for (const item of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
     if (item === null) return true; // A trust anchor without its own record.
     if (item.status === 'revoked' || item.trust === 'distrusted') return false;

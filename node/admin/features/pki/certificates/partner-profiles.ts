@@ -11,7 +11,7 @@ import {
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { chooseSending, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { chooseEncryptionAlgorithms, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
 import { addedProfileNames } from '#node/formats/crypto/cms/extension-registry.ts';
 import { capabilitiesOfProfile, capabilityText } from '#node/formats/crypto/cms/sending-profiles.ts';
@@ -48,7 +48,7 @@ function algorithmsFor(
   capabilities: readonly AlgorithmIdentifier[] | null,
 ): { content: string; keyTransport: string; signature: 'ml-dsa' | 'pss' | 'pkcs1' } {
   const certificate = readCertificate(fromBase64Url(facts.der));
-  const { algorithm, recipients } = chooseSending([{ certificate, capabilities }]);
+  const { algorithm, recipients } = chooseEncryptionAlgorithms([{ certificate, capabilities }]);
   const type = certificate.publicKey?.asymmetricKeyType ?? '';
   const nonRsaTransport = type.startsWith('ml-kem') ? 'ml-kem' : 'ecdh';
   return {

@@ -13,7 +13,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
 import { fingerprintIn } from './known-certificates.ts';
@@ -76,7 +76,7 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
       owner: addresses.join(', '),
       async file(password) {
         const own = readCertificate(fromBase64Url(certificate.facts.der));
-        const authorities = issuersAbove(models, own).map(({ der }) => der);
+        const authorities = knownIssuerChain(models, own).map(({ der }) => der);
         const friendlyName = addresses[0] ?? certificate.facts.subject;
         const bytes = await keys.exportPkcs12({
           keys: [{ keyId, certificates: [own.der], friendlyName }],

@@ -21,7 +21,7 @@ import {
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { profileFor } from '#node/pki/ca/effective-profile.ts';
-import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
+import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
@@ -97,7 +97,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         gateway: names.get(item.gateway) ?? item.gateway,
       }));
       return {
-        residence: await readKeyResidence(deps),
+        residence: await readKeyStoragePolicy(deps),
         hasHsm,
         keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names)),
         use: use && { ...use, asked: requests ?? [] },

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { configuredCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
+import { configuredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -87,7 +87,7 @@ export function guardedDraft(running: Settings, changes: readonly EntryChange[])
     const draft = draftSettings(running, changes);
     const problem = problemOf(draft);
     if (problem !== null) throw new SettingsError(`${problem}.`);
-    for (const part of TLS_PARTS) configuredCertificate(draft.settings, part);
+    for (const part of TLS_SECTIONS) configuredCertificate(draft.settings, part);
     return draft;
   });
 }

@@ -14,7 +14,7 @@ import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
-import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
+import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import type { MailContent } from '../content/content.ts';
@@ -39,7 +39,7 @@ export async function openCms(mail: MailContent, context: OpenContext): Promise<
 type Source = () => Iterable<Uint8Array>;
 
 /** Shared between recipients, since an entity is decrypted once for each. */
-const seenIn = new WeakMap<MimeEntity, SeenRecipients>();
+const seenIn = new WeakMap<MimeEntity, RecipientCache>();
 
 async function openEncrypted(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);

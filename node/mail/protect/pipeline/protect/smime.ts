@@ -1,22 +1,22 @@
 /** Protects messages with S/MIME as a stream: signed (clear or opaque), then encrypted. Each message is signed only once. */
 
-import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigningMode, TimeStampDemand } from '#domain/policy/plan.ts';
-import { type Reason, reason } from '#domain/policy/reasons.ts';
-import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { type Content, measuredContent } from '#node/formats/crypto/cms/content.ts';
-import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
-import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
+import { allSupportPostQuantum, chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
-import type { PipelinePorts } from '../contracts/ports.ts';
-import type { RecipientKeys } from '../contracts/requests.ts';
-import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
-import { type InnerEntity, innerEntity } from './inner-entity.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { innerEntity, type InnerEntity } from './inner-entity.ts';
+import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
+import { measuredContent, type Content } from '#node/formats/crypto/cms/content.ts';
+import { micalgOf, signDetached, signOpaque, type SignRequest } from '#node/formats/crypto/cms/sign.ts';
+import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { reason, type Reason } from '#domain/policy/reasons.ts';
+import { type DomainSigningMode, type TimeStampDemand } from '#domain/policy/plan.ts';
+import { type PipelinePorts } from '../contracts/ports.ts';
+import { type PlannedMail, type Version } from '#domain/mail/stages.ts';
+import { type Protected, type Protector } from '../contracts/rewritten-mail.ts';
+import { type RecipientKeys } from '../contracts/requests.ts';
+import { type SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
 class TimeStampPending extends Error {
@@ -47,7 +47,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       keysOf.get(signAs) ?? ports.callMain('signingKeys', { address: author, method: 'smime', signAs });
     keysOf.set(signAs, requested);
     const keys = await requested;
-    const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
+    const smime = (allSupportPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     const { keyId, certificate, chain, encryptionCertificate } = smime;
     return {
@@ -119,7 +119,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
     }
     try {
-      const sending = chooseSending(recipientCapabilities);
+      const sending = chooseEncryptionAlgorithms(recipientCapabilities);
       const enveloped = envelop(content ?? contentOf(inner), sending);
       const type = isAuthenticated(sending.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       return { pieces: pkcs7Mime(inner.outerFields, type, enveloped.chunks()), sevenBit: true, ...note };

@@ -29,7 +29,7 @@ import type { Copy } from '#domain/policy/plan.ts';
 import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
 import type { UnpackWinmail } from '#domain/policy/rule-set.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sendingClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { compatibilityClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
 import { entityOf, wellFormed, withContent } from '../content/content.ts';
 import { filesOfKinds, keyFilesFor } from '../content/key-files.ts';
@@ -100,7 +100,7 @@ export async function rewriteGroups(
   const traits: RecipientTraits = {
     abilities: (address) => {
       const { capabilities = null, exactProfile = '' } = known.get(address) ?? {};
-      return `${sendingClass(capabilities)} ${exactProfile}`;
+      return `${compatibilityClass(capabilities)} ${exactProfile}`;
     },
     // A mail domain may have custom status texts.
     language: (address) =>

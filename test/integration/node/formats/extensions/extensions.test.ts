@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { chooseEncryptionAlgorithms } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
@@ -31,7 +31,9 @@ describe('the extension that the documentation shows', () => {
     execFileSync('openssl', ['cms', '-binary', ...args], { cwd: people.folder, input });
   const envelopeFor = (profile: 'own-camellia' | 'own-chacha'): Buffer => {
     const { certificate } = people.person('rsa-2048');
-    const sending = chooseSending([{ certificate, capabilities: capabilitiesOfProfile(profile) }]);
+    const sending = chooseEncryptionAlgorithms([
+      { certificate, capabilities: capabilitiesOfProfile(profile) },
+    ]);
     const made = envelop({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
     return Buffer.concat([...made.chunks()]);
   };

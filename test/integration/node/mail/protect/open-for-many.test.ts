@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
@@ -71,7 +71,7 @@ describe('a message that is encrypted to a domain key', () => {
       transport: 'rsa-pkcs1',
       namedBy: 'issuer-and-serial',
     } as const;
-    const cms = wholeOf(envelop(contentOf(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }));
+    const cms = toBuffer(envelop(contentOf(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }));
     const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
     let uses = 0;
     const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (asked) => {
@@ -90,7 +90,7 @@ describe('a message that is encrypted to each user', () => {
     const entries = named.map(
       ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,
     );
-    const part = pkcs7(wholeOf(envelop(contentOf(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })));
+    const part = pkcs7(toBuffer(envelop(contentOf(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })));
     const recipients = named.map((one) => withCertificates([one]));
     const keys: UnwrapPort = {
       ...people.port,

@@ -15,7 +15,7 @@ import {
   latestCrl,
   type OwnAuthority,
   readAuthority,
-  readIssuing,
+  readIssuingCas,
 } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
@@ -81,7 +81,7 @@ describe('an issuing CA under a root that used to issue directly', () => {
     assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     const refused = tries.find((one) => one.status === 'rejected');
     assert.equal(refused?.reason.code, 'version-conflict');
-    const { state } = await readIssuing(gateway.ports);
+    const { state } = await readIssuingCas(gateway.ports);
     assert.deepEqual(state.known, ['internal', 'people-1', 'servers-1', 'people-2']);
   });
 

@@ -15,7 +15,7 @@ import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
-import type { MadeInHsm } from '#node/pki/keys/port.ts';
+import type { GeneratedHsmKey } from '#node/pki/keys/port.ts';
 import { HsmKeys, hsmKeyRef } from '#node/pki/keys/process/hsm-keys.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import {
@@ -36,7 +36,7 @@ const ledger = memoryLedger();
 const otherLedger = memoryLedger('gateway-2', ledger.events);
 let here: RunningKeys;
 let there: RunningKeys;
-let made: MadeInHsm;
+let made: GeneratedHsmKey;
 let publicKey: KeyObject;
 const ends: (() => unknown)[] = [];
 

@@ -7,7 +7,7 @@ import type { NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { canonicalJson, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
-import type { MadeInHsm, SecretEventRef } from '#node/pki/keys/port.ts';
+import type { GeneratedHsmKey, SecretEventRef } from '#node/pki/keys/port.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { type KeysLedger, type KeysToken, runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
@@ -75,7 +75,11 @@ export function memoryLedger(node = 'gateway-1', events: MemoryLedger['events'] 
 export const recordKey = (ledger: MemoryLedger, eventRef: SecretEventRef, secret: SealedSecret): void =>
   recordFirst(ledger, eventRef, { secret: recordSecret(secret) });
 
-export const recordResidentKey = (ledger: MemoryLedger, eventRef: SecretEventRef, made: MadeInHsm): void =>
+export const recordResidentKey = (
+  ledger: MemoryLedger,
+  eventRef: SecretEventRef,
+  made: GeneratedHsmKey,
+): void =>
   recordFirst(ledger, eventRef, {
     publicKey: toBase64Url(made.publicKey),
     resident: { [made.gateway]: made.uri },

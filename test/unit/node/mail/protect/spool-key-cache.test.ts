@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { spoolKeyCache } from '#node/mail/protect/pipeline/spool-key-cache.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { FIRST_SERIES, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
+import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
   boxPrivateKey,
   boxSecretOf,
@@ -82,7 +82,7 @@ describe('the keys of spooled messages', () => {
   it('are correct for each of many concurrent requests', async () => {
     const vault = { series: async () => [], existing: async () => Buffer.from(pair.privateKey) };
     const keys = new SealingKeys(vault as never, 'spool');
-    await keys.refresh(FIRST_SERIES);
+    await keys.refresh(FIRST_KEY_VERSION);
     const other = newBoxKey().publicKey;
     const boxes = Array.from({ length: 80 }, (_, n) => {
       sealToPublicKey(other, Buffer.alloc(1)); // The next one starts a new key agreement.

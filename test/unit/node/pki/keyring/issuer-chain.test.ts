@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
@@ -21,6 +21,6 @@ it('includes the issuer that signed it, not another with the same name', () => {
     }),
   );
   for (const event of recorded(...authorities)) models.apply(event);
-  const above = issuersAbove(models, leaf.certificate).map(({ sha256 }) => sha256);
+  const above = knownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
   assert.deepEqual(above, [issuing.certificate.sha256, root.certificate.sha256]);
 });

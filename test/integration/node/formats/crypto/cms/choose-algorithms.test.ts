@@ -4,8 +4,12 @@ import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-id
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer, explicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { capabilitiesToAnnounce, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
-import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { announcedCapabilities, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
+import {
+  allSupportPostQuantum,
+  chooseEncryptionAlgorithms,
+  chooseScheme,
+} from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { PROFILE_CAPABILITIES } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
@@ -15,7 +19,7 @@ const list = (...capabilities: DerNode[]) =>
   capabilities.map((capability) => readAlgorithm(new BerCursor(encodeDer(capability))));
 const plain = (...oids: string[]) => list(...oids.map((dotted) => algorithm(dotted, 'absent')));
 const chosen = (capabilities: ReturnType<typeof plain> | null) => {
-  const { algorithm: content, recipients } = chooseSending([{ certificate: rsa, capabilities }]);
+  const { algorithm: content, recipients } = chooseEncryptionAlgorithms([{ certificate: rsa, capabilities }]);
   return [content, recipients[0]?.transport];
 };
 
@@ -39,7 +43,7 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('is GCM only if all recipients of the message announced it', () => {
-    const both = chooseSending([
+    const both = chooseEncryptionAlgorithms([
       { certificate: rsa, capabilities: plain(OID.aes256Gcm) },
       { certificate: rsa, capabilities: null },
     ]);
@@ -47,19 +51,19 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('reads our own list as an external user would', () => {
-    assert.deepEqual(chosen(readCapabilities(readBer(capabilitiesToAnnounce()))), [
+    assert.deepEqual(chosen(readCapabilities(readBer(announcedCapabilities()))), [
       'aes-256-gcm',
       'rsa-oaep-sha1',
     ]);
   });
 
   it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
-    const ours = readCapabilities(readBer(capabilitiesToAnnounce()));
-    assert.equal(readPostQuantum([ours]), true);
-    assert.equal(readPostQuantum([ours, null]), false);
-    assert.equal(readPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);
-    assert.equal(readPostQuantum([]), false);
-    assert.equal(readPostQuantum([PROFILE_CAPABILITIES['post-quantum']]), true);
+    const ours = readCapabilities(readBer(announcedCapabilities()));
+    assert.equal(allSupportPostQuantum([ours]), true);
+    assert.equal(allSupportPostQuantum([ours, null]), false);
+    assert.equal(allSupportPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);
+    assert.equal(allSupportPostQuantum([]), false);
+    assert.equal(allSupportPostQuantum([PROFILE_CAPABILITIES['post-quantum']]), true);
   });
 
   it('signs according to the key, with PSS if all announced it', () => {

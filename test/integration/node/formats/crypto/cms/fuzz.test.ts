@@ -20,7 +20,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { cpuMs } from '../../../../../support/cpu-clock.ts';
@@ -95,7 +95,7 @@ function mutated(original: Buffer, other: Buffer, random: (below: number) => num
 function enveloped(kind: PersonKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
   const { certificate } = people.person(kind);
   const recipients = [{ certificate, transport: 'rsa-oaep-sha256', namedBy: 'issuer-and-serial' }] as const;
-  return wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: cipher }));
+  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: cipher }));
 }
 
 function compressed(): Buffer {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { SendTransport } from '#node/formats/crypto/cms/key-transport.ts';
@@ -41,7 +41,7 @@ describe('signatures made here', () => {
       writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
       people.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
       assert.deepEqual(readFileSync(people.path('out')), MAIL);
-      const opaque = wholeOf(await signOpaque(contentOf(MAIL, 11), asked));
+      const opaque = toBuffer(await signOpaque(contentOf(MAIL, 11), asked));
       writeFileSync(people.path('p7m'), opaque);
       people.openssl('cms -verify -binary -inform DER -in p7m -CAfile ca.pem -out out');
       assert.deepEqual(readFileSync(people.path('out')), MAIL);
@@ -97,7 +97,7 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
     const person = people.person('x25519');
     const { certificate } = person;
     const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
-    const cms = wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const opened = await open(people, person, cms);
     assert.equal(opened.outcome, 'opened');
     assert.deepEqual(opened.content, MAIL);
@@ -172,8 +172,8 @@ describe('messages encrypted here', () => {
         const person = people.person(kind);
         const recipients = [{ certificate: person.certificate, transport, namedBy }];
         const content = envelop(contentOf(MAIL, 13), { recipients, algorithm });
-        const cms = wholeOf(content);
-        assert.deepEqual(wholeOf(content), cms, 'walked over again, the same');
+        const cms = toBuffer(content);
+        assert.deepEqual(toBuffer(content), cms, 'walked over again, the same');
         writeFileSync(people.path('p7m'), cms);
         people.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
         assert.deepEqual(readFileSync(people.path('out')), MAIL);
@@ -193,7 +193,7 @@ describe('messages encrypted here', () => {
       transport: 'rsa-pkcs1' as const,
       namedBy: 'issuer-and-serial' as const,
     }));
-    const cms = wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
+    const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
     writeFileSync(people.path('p7m'), cms);
     for (const kind of kinds) {
       people.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);

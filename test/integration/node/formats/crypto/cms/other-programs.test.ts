@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
@@ -47,7 +47,7 @@ function enveloped(algorithm: ContentAlgorithm): Buffer {
   const recipients = [
     { certificate: alice.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return wholeOf(envelop(contentOf(MAIL), { recipients, algorithm }));
+  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm }));
 }
 
 describe('gpgsm', () => {
@@ -83,7 +83,7 @@ describe('gpgsm', () => {
   it('verifies what was signed here, detached and opaque', async () => {
     writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
     gpgsm('--verify', 'p7s', 'mail');
-    writeFileSync(people.path('p7m'), wholeOf(await signOpaque(contentOf(MAIL), asked)));
+    writeFileSync(people.path('p7m'), toBuffer(await signOpaque(contentOf(MAIL), asked)));
     gpgsm('--output', 'out', '--verify', 'p7m');
     assert.deepEqual(readFileSync(people.path('out')), MAIL);
   });
@@ -132,7 +132,7 @@ describe('NSS cmsutil', () => {
   it('verifies what was signed here, detached and opaque', async () => {
     writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
     cmsutil('-D', '-i', 'p7s', '-c', 'mail', '-u', '4', '-o', 'out');
-    writeFileSync(people.path('p7m'), wholeOf(await signOpaque(contentOf(MAIL), asked)));
+    writeFileSync(people.path('p7m'), toBuffer(await signOpaque(contentOf(MAIL), asked)));
     cmsutil('-D', '-i', 'p7m', '-u', '4', '-o', 'out');
     assert.deepEqual(readFileSync(people.path('out')), MAIL);
   });

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
-import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
+import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
 import { contentOf, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 import { People, type Person } from '../../../../../support/node/formats/crypto/cms/people.ts';
@@ -21,10 +21,10 @@ function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
   const recipients = named.map(
     ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
   );
-  return wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
 }
 
-const opened = (cms: Buffer, { decryption }: Person, seen: SeenRecipients): Promise<OpenReport> =>
+const opened = (cms: Buffer, { decryption }: Person, seen: RecipientCache): Promise<OpenReport> =>
   openEnvelope({
     cms: () => [cms],
     keys: [decryption],
@@ -37,7 +37,7 @@ const opened = (cms: Buffer, { decryption }: Person, seen: SeenRecipients): Prom
 describe('a message that was already parsed for another recipient', () => {
   for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
     it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
-      const [cms, seen]: [Buffer, SeenRecipients] = [enveloped(namedBy), {}];
+      const [cms, seen]: [Buffer, RecipientCache] = [enveloped(namedBy), {}];
       const told: unknown[] = [];
       for (const one of [...named, stranger])
         told.push([(await opened(cms, one, seen)).keyId, seen.list?.entriesFor([one.decryption]).length]);
@@ -58,7 +58,7 @@ describe('a message that was already parsed for another recipient', () => {
       const cms = enveloped('subject-key-id');
       const at = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
       createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
-      const seen: SeenRecipients = {};
+      const seen: RecipientCache = {};
       // The second pass uses the list that the first one cached.
       for (const _ of [1, 2]) outcomes.push((await opened(cms, person, seen)).outcome);
     }
@@ -71,7 +71,7 @@ describe('a message that was already parsed for another recipient', () => {
     for (const { certificate } of named) {
       const cms = Buffer.from(whole);
       cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // Not an INTEGER.
-      const seen: SeenRecipients = {};
+      const seen: RecipientCache = {};
       const outcomes = new Set<string>();
       for (const one of [...named, stranger, ...named]) {
         const report = await opened(cms, one, seen);

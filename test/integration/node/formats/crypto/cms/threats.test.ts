@@ -20,7 +20,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
@@ -48,7 +48,7 @@ function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, person:
   const recipients = [
     { certificate: person.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return wholeOf(envelop(contentOf(content, 60_000), { recipients, algorithm: cipher }));
+  return toBuffer(envelop(contentOf(content, 60_000), { recipients, algorithm: cipher }));
 }
 
 function flipped(bytes: Uint8Array, at: number): Buffer {
@@ -110,7 +110,7 @@ describe('tricks with signers', () => {
   });
 
   it('embedded and detached content together, even if both are correct', async () => {
-    const cms = wholeOf(await signOpaque(contentOf(MAIL), request(alice, RSA)));
+    const cms = toBuffer(await signOpaque(contentOf(MAIL), request(alice, RSA)));
     assert.equal(read(cms).problem, null);
     assert.equal(read(cms, MAIL).problem, 'embedded-and-detached');
   });
@@ -154,7 +154,7 @@ describe('tricks with signers', () => {
   });
 
   it('a content type other than the signed one', async () => {
-    const cms = wholeOf(await signOpaque(contentOf(MAIL), request(alice, RSA)));
+    const cms = toBuffer(await signOpaque(contentOf(MAIL), request(alice, RSA)));
     const typeAt = cms.indexOf(encodeDer(oid(OID.data)));
     assert.equal(read(flipped(cms, typeAt + 10)).problem, 'bytes-altered');
   });

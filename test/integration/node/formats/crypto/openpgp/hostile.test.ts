@@ -18,7 +18,7 @@ import {
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { encryptOpenPgp, MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { type Opening, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { type DecryptionResult, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { literalPacket } from '#node/formats/crypto/openpgp/signer.ts';
@@ -68,10 +68,10 @@ describe('a hostile OpenPGP message', () => {
     ]);
   }
 
-  const open = (message: Uint8Array, budgetBytes = 1_000_000): Promise<Opening> =>
+  const open = (message: Uint8Array, budgetBytes = 1_000_000): Promise<DecryptionResult> =>
     openOpenPgp({ ...ours.opening(own, [], { remainingBytes: budgetBytes }), message });
 
-  function refused(opening: Opening): LayerReport {
+  function refused(opening: DecryptionResult): LayerReport {
     assert.equal(opening.kind, 'not-opened');
     assert.equal(opening.layers.length, 1);
     assert.ok(!JSON.stringify(opening).includes('secret'));

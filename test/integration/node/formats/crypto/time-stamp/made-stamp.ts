@@ -10,7 +10,7 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { contentOf } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 import {
@@ -45,5 +45,5 @@ export async function madeStamp(clock: Made, over: Uint8Array, atMs: number): Pr
     encryptionCertificate: null,
     contentType: OID.tstInfo,
   });
-  return wholeOf(signed);
+  return toBuffer(signed);
 }

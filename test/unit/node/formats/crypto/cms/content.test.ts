@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { measuredContent, wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { measuredContent, toBuffer } from '#node/formats/crypto/cms/content.ts';
 
 for (const [pieces, walksWanted] of [
   [128, 1],
@@ -14,7 +14,7 @@ for (const [pieces, walksWanted] of [
       for (let n = 0; n < pieces; n++) yield lent.fill(n);
     });
     const wanted = Buffer.concat(Array.from({ length: pieces }, (_, n) => Buffer.alloc(1024, n)));
-    assert.deepEqual([wholeOf(content), wholeOf(content)], [wanted, wanted]);
+    assert.deepEqual([toBuffer(content), toBuffer(content)], [wanted, wanted]);
     assert.equal(walks, walksWanted);
   });
 }

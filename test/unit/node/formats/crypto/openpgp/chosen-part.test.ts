@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import type { Key } from 'openpgp';
-import { oncePerMinute } from '#node/formats/crypto/openpgp/key-cache.ts';
+import { cachedPerMinute } from '#node/formats/crypto/openpgp/key-cache.ts';
 
 const key = {} as Key;
 const at = (seconds: number): Date => new Date(seconds * 1000);
@@ -12,7 +12,7 @@ const at = (seconds: number): Date => new Date(seconds * 1000);
 function parts(...endsAt: readonly number[]) {
   const all = endsAt.map((end) => ({ end, part: {} as Key }));
   let looks = 0;
-  const find = oncePerMinute(async (_key, date) => {
+  const find = cachedPerMinute(async (_key, date) => {
     looks += 1;
     const found = all.find(({ end }) => date < at(end));
     if (!found) throw new Error('no valid part');
