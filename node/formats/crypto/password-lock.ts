@@ -34,7 +34,7 @@ function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer
   });
 }
 
-/** `isMade`: the gateway generated the password, so case and separators are ignored. */
+/** `isGenerated`: the gateway generated the password, so case and separators are ignored. */
 export async function lockWithPassword(
   password: string,
   secret: Uint8Array,

@@ -4,26 +4,56 @@
  *
  * One issues user certificates and one the gateway's server certificates, because the Baseline Requirements forbid one
  * CA for both (S/MIME BR §7.1.2.2 g). With both in place, daily operation does not need the root's private key.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
-import { ISSUING_STREAM, issuingDecider, nextAuthorityNumber, type IssuingAuthorities } from '#domain/pki/certificates/issuing.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { ROOT_AUTHORITY_ID, authorityDecider, authorityStream, type AuthorityFacts, type AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
-import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
-import { appendWithRetry, errorCode, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { authoritySigner, caCertificateUrl, crlUrlOf, readAuthority, readIssuingCas, type OwnAuthority } from './own-authority.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { generateKey, joinDrafts } from './generate-key.ts';
-import { issueRoot, issueSubordinate, type AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
-import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
-import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type NewEvent } from '#consensus/event-log.ts';
-import { type Signer } from '#node/formats/crypto/key-operations/port.ts';
-import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import {
+  type AuthorityFacts,
+  type AuthorityPurpose,
+  authorityDecider,
+  authorityStream,
+  ROOT_AUTHORITY_ID,
+} from '#domain/pki/certificates/authority.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import {
+  ISSUING_STREAM,
+  type IssuingAuthorities,
+  issuingDecider,
+  nextAuthorityNumber,
+} from '#domain/pki/certificates/issuing.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import {
+  type AuthorityName,
+  issueRoot,
+  issueSubordinate,
+} from '#node/formats/crypto/x509/issue-authority.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  errorCode,
+  metaForStep,
+  toNewEvent,
+} from '#node/storage/ledger/execute.ts';
+import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { generateKey, joinDrafts } from './generate-key.ts';
+import {
+  authoritySigner,
+  caCertificateUrl,
+  crlUrlOf,
+  type OwnAuthority,
+  readAuthority,
+  readIssuingCas,
+} from './own-authority.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.

@@ -6,20 +6,20 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
+import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
+import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type CommandMeta, isLogReadOnly, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuingCa, ensureAuthority } from './ca-hierarchy.ts';
-import { enrolPerson, type EnrolRequest, type EnrolResult } from './enrol-person.ts';
-import { ensureCrls } from './publish-crl.ts';
-import { installAuthority, requestAuthority, type InstallResult } from './subordinate-ca.ts';
-import { isLogReadOnly, metaForStep, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { type EnrolRequest, type EnrolResult, enrolPerson } from './enrol-person.ts';
 import { issuerFor, type OwnAuthority } from './own-authority.ts';
-import { lendRootKey, removeRootKey, saveRootKey, type KeyFile, type RootKeyResult } from './root-key.ts';
-import { requestForPerson, type PersonRequestResult } from './person-csr.ts';
-import { revokeCertificate, type RevokeResult } from './revoke-certificate.ts';
-import { type AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
-import { type AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
-import { type RevocationReason } from '#domain/pki/certificates/certificate.ts';
-import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type PersonRequestResult, requestForPerson } from './person-csr.ts';
+import { ensureCrls } from './publish-crl.ts';
+import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
+import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
+import { type InstallResult, installAuthority, requestAuthority } from './subordinate-ca.ts';
 
 export interface CertificateAuthority {
   /**

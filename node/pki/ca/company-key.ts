@@ -3,6 +3,8 @@
  * fingerprint. It is created on first use.
  *
  * It has no address, because nobody writes to it, and no expiry, because partners trust it by hand.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
 import { randomUUID } from 'node:crypto';

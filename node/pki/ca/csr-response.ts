@@ -1,11 +1,16 @@
-/** Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain. */
+/**
+ * Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain.
+ *
+ * A draft is an event that has not been appended to the log yet.
+ */
+
+import type { NewEvent } from '#consensus/event-log.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { type Base64Url } from '#domain/kernel/canonical-json.ts';
-import { type LedgerPort } from '#node/storage/ledger/port.ts';
-import { type NewEvent } from '#consensus/event-log.ts';
-import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type CommandMeta, toNewEvent } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** `request` is PKCS#10 DER, which contains the SubjectPublicKeyInfo verbatim. */
 export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boolean =>
@@ -23,7 +28,7 @@ export function issuerChain(leaf: X509Certificate, others: readonly X509Certific
   return chain;
 }
 
-/** Appends an import event for each certificate that the log does not have yet. `keyId` is the private key of `own`. */
+/** Appends an import event for each certificate that the log does not have yet. `own` is the leaf, with key `keyId`. */
 export async function addImportDrafts(
   ledger: Pick<LedgerPort, 'readStream'>,
   drafts: NewEvent[],

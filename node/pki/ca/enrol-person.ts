@@ -3,33 +3,51 @@
  *
  * The batch expects the user's stream at the version that was read, so the loser of a race (a message on another
  * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
+import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import {
+  type CertifiedKey,
+  keysOf,
+  type Person,
+  type PersonCommand,
+  type PersonEvent,
+  type PersonRefusal,
+  personDecider,
+  personStream,
+  type SmimeKeys,
+} from '#domain/users/person.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import {
+  type CommandMeta,
+  loadState,
+  metaForStep,
+  toNewEvent,
+  tryAppend,
+} from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { type EffectiveProfile, profileFor } from './effective-profile.ts';
+import { generateKey, joinDrafts } from './generate-key.ts';
 import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
 import { authoritySigner, issuerUrls, type OwnAuthority } from './own-authority.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { foldStream, type Instant } from '#domain/kernel/decider.ts';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { generateKey, joinDrafts } from './generate-key.ts';
-import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
-import { keysOf, personDecider, personStream, type CertifiedKey, type Person, type PersonCommand, type PersonEvent, type PersonRefusal, type SmimeKeys } from '#domain/users/person.ts';
-import { loadState, metaForStep, toNewEvent, tryAppend, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import { profileFor, type EffectiveProfile } from './effective-profile.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
-import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type NewEvent } from '#consensus/event-log.ts';
 
 export interface EnrolRequest {
   /** Canonical. It is converted to lower case. */
   readonly address: string;
   /** The display name, or empty if unknown. */
   readonly name: string;
-  /** Triggered by a message, not by an operator. Refused with `withdrawn` if the user's seat was removed. */
+  /** Triggered by a message, not by an operator. Refused with `withdrawn` if an operator removed the user. */
   readonly atFirstNeed?: boolean;
   /** Replaces certificates issued before a given time, even if they are valid. */
   readonly reissue?: ReissueOptions;

@@ -23,6 +23,7 @@ export interface ExpiryRow {
     | 'partner-certificate'
     | 'partner-openpgp'
     | 'own-authority'
+    /** The CRL of one of our CAs. */
     | 'own-list'
     | 'trust-anchor'
     | 'own-server'

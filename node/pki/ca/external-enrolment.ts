@@ -3,27 +3,43 @@
  * connector, validates the response and activates the certificate. Until then the user signs as before.
  *
  * Every outcome is recorded in the log, so that any gateway can continue.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
-import { CONNECTORS } from './connectors/connectors.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { appendWithRetry, execute, loadState, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { certificateOf, externalRequestDecider, externalRequestStream, requestForIssuer, type ExternalRequest, type ExternalRequestCommand } from '#domain/pki/certificates/external-request.ts';
+import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { fromBase64Url, toBase64Url, type Base64Url } from '#domain/kernel/canonical-json.ts';
-import { makePersonRequest } from './person-csr.ts';
-import { personDecider, personStream, type PersonRefusal } from '#domain/users/person.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import {
+  certificateOf,
+  type ExternalRequest,
+  type ExternalRequestCommand,
+  externalRequestDecider,
+  externalRequestStream,
+  requestForIssuer,
+} from '#domain/pki/certificates/external-request.ts';
+import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
-import { type ConnectorPorts } from './connectors/connector.ts';
-import { type ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { type ReadModels } from '#projections/read-models.ts';
+import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  execute,
+  loadState,
+  metaForStep,
+  toNewEvent,
+} from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { updatedSmimeKeys } from './certified-keys.ts';
+import type { ConnectorPorts } from './connectors/connector.ts';
+import { CONNECTORS } from './connectors/connectors.ts';
+import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { makePersonRequest } from './person-csr.ts';
 
 export interface IssuerPorts extends ConnectorPorts, CaPorts {
   readonly keys: CaPorts['keys'] & ConnectorPorts['keys'];

@@ -1,17 +1,31 @@
 /**
  * Generates a private key in the `keys` process and prepares the event that records it, with either its sealed secret
- * or its location in an HSM, as the key storage policy requires.
+ * or its location in an HSM (`resident`), as the key storage policy requires.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
-import { KEY_RESIDENCE_STREAM, isMadeInHsm, keyResidenceDecider, type KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
-import { keyRecordDecider, keyStream, subjectOf, type KeyFacts, type KeyOwner, type KeyUsage } from '#domain/pki/keys/key-record.ts';
-import { loadState, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
 import { randomUUID } from 'node:crypto';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CaPorts } from './ca-ports.ts';
-import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type NewEvent } from '#consensus/event-log.ts';
+import {
+  type KeyFacts,
+  type KeyOwner,
+  type KeyUsage,
+  keyRecordDecider,
+  keyStream,
+  subjectOf,
+} from '#domain/pki/keys/key-record.ts';
+import {
+  isMadeInHsm,
+  KEY_RESIDENCE_STREAM,
+  type KeyResidence,
+  keyResidenceDecider,
+} from '#domain/pki/keys/key-storage-policy.ts';
+import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { type CommandMeta, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
+import type { CaPorts } from './ca-ports.ts';
 
 export interface KeyToRecord {
   readonly keyId: string;

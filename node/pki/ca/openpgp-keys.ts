@@ -3,6 +3,8 @@
  * user in one batch.
  *
  * The loser of a race (a message on another gateway) uses the winner's key. Its own is never recorded and is discarded.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
 import { randomUUID } from 'node:crypto';

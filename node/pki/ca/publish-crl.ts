@@ -1,12 +1,24 @@
 /** Issues our CAs' CRLs when they are due: after a revocation, and before the current one expires. */
 
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { authorityDecider, authorityStream, countRevoked, crlEntries, nextCrlNumber } from '#domain/pki/certificates/authority.ts';
-import { authoritySigner, readAuthority, readIssuingCas } from './own-authority.ts';
-import { errorCode, metaForStep, toNewEvent, tryAppend, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CaPorts } from './ca-ports.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import {
+  authorityDecider,
+  authorityStream,
+  countRevoked,
+  crlEntries,
+  nextCrlNumber,
+} from '#domain/pki/certificates/authority.ts';
+import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
+import {
+  type CommandMeta,
+  errorCode,
+  metaForStep,
+  toNewEvent,
+  tryAppend,
+} from '#node/storage/ledger/execute.ts';
+import type { CaPorts } from './ca-ports.ts';
+import { authoritySigner, readAuthority, readIssuingCas } from './own-authority.ts';
 
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;

@@ -2,7 +2,7 @@
  * Runs a bulk reissue (`domain/pki/certificates/reissue.ts`) on one gateway at a time.
  *
  * No local state is needed to resume: after a restart or on another gateway, the job continues with the users who have
- * no new certificate. Each user gets ROUNDS_MAX attempts before being listed in the report as failed.
+ * no new certificate. Each user gets ATTEMPTS_MAX attempts before being listed in the report as failed.
  */
 
 import { randomUUID } from 'node:crypto';

@@ -4,6 +4,8 @@
  *
  * Everything is one append. The old intermediate CAs are revoked, so users get new certificates on demand. Their
  * private keys are kept so that old mail can still be decrypted.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
 import type { Decider } from '#domain/kernel/decider.ts';

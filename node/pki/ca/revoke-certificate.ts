@@ -1,4 +1,8 @@
-/** Revokes a certificate permanently. If one of our CAs issued it, it appears on that CA's next CRL. */
+/**
+ * Revokes a certificate permanently. If one of our CAs issued it, it appears on that CA's next CRL.
+ *
+ * A draft is an event that has not been appended to the log yet.
+ */
 
 import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';

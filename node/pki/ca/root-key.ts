@@ -5,17 +5,18 @@
  * is valid for almost a year and the intermediate CAs do the daily work.
  */
 
-import { ROOT_AUTHORITY_ID, authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
-import { createIssuingCa } from './ca-hierarchy.ts';
-import { ensureCrl, ensureCrls } from './publish-crl.ts';
-import { execute, metaForStep, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { readAuthority, readIssuingCas, type OwnAuthority } from './own-authority.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
+import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
+import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { createIssuingCa } from './ca-hierarchy.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { type OwnAuthority, readAuthority, readIssuingCas } from './own-authority.ts';
+import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
 const LOAN_MS = 3_600_000;
 
+/** `key-is-away`: the key is offline. `key-is-here`: it is online. `another-key`: the file holds a different key. */
 export type RootKeyRefusal = 'unknown' | 'key-is-away' | 'key-is-here' | 'another-key';
 
 export type RootKeyResult<T> =

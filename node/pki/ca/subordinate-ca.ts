@@ -1,23 +1,30 @@
 /**
  * An issuing CA for user certificates under an external root: we export a CSR, it is signed elsewhere, and the
  * certificate is installed with its chain.
+ *
+ * A draft is an event that has not been appended to the log yet.
  */
 
-import { ISSUING_STREAM, issuingDecider, nextAuthorityNumber, type AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
-import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
-import { appendWithRetry, metaForStep, toNewEvent, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
-import { crlUrlOf, readIssuingCas } from './own-authority.ts';
-import { ensureAuthority, subordinateName } from './ca-hierarchy.ts';
-import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
-import { generateKey } from './generate-key.ts';
-import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CaPorts, type CaSettings } from './ca-ports.ts';
-import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import {
+  type AuthorityRequest,
+  ISSUING_STREAM,
+  issuingDecider,
+  nextAuthorityNumber,
+} from '#domain/pki/certificates/issuing.ts';
+import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
+import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
+import { ensureAuthority, subordinateName } from './ca-hierarchy.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { generateKey } from './generate-key.ts';
+import { crlUrlOf, readIssuingCas } from './own-authority.ts';
 
 /** The CA's key is generated here and never leaves. */
 export async function requestAuthority(

@@ -64,8 +64,8 @@ export interface PartnerKeySearch {
   /** Fetches a known OpenPGP key from the sources that are due; returns only what has changed since the last time. */
   refresh(fingerprint: string, addresses: readonly string[]): Promise<Refreshed[]>;
   /**
-   * Returns `silent` after `withinMs`; a late result is kept for the next message. The same result is returned until
-   * `used` is called, because a message that is retried needs it again.
+   * Returns `silent` (a temporary failure) after `withinMs`; a late result is kept for the next message.
+   * The same result is returned until `used` is called, because a message that is retried needs it again.
    */
   ask(source: string, address: string, withinMs: number): Promise<LookupResult>;
   /** Call once the result has been recorded or discarded. */

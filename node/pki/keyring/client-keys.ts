@@ -2,6 +2,9 @@
  * The keys with which a user's own mail client can decrypt, and whose private part the gateway does not hold:
  * certificates and OpenPGP keys that an operator imported, trusted or assigned for the address, and certificates from a
  * company directory. A key that merely arrived in a message does not count, since its owner may no longer have it.
+ *
+ * `models.reach` holds the keys that operators assigned to addresses and domains. Its `namesOf` returns an address with
+ * and without its subaddress tag.
  */
 
 import type { ClientKeys } from '#domain/mail/classify.ts';

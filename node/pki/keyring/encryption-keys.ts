@@ -1,4 +1,9 @@
-/** Selects the certificate or key for encrypting to an external user, or explains why there is none. */
+/**
+ * Selects the certificate or key for encrypting to an external user, or explains why there is none.
+ *
+ * `models.reach` holds the keys that operators assigned to addresses and domains. Its `namesOf` returns an address with
+ * and without its subaddress tag.
+ */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Candidate, chooseCandidate } from '#domain/pki/certificates/certificate-selection.ts';

@@ -1,4 +1,8 @@
-/** A user's public keys and certificates, with their CAs, for sending to external users. */
+/**
+ * A user's public keys and certificates, with their CAs, for sending to external users.
+ *
+ * `models.reach` holds the keys that operators assigned to addresses and domains.
+ */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';

@@ -1,4 +1,8 @@
-/** The OpenPGP keys that may have signed for an address: its domain gateway's, the external user's and our own users'. */
+/**
+ * The OpenPGP keys that may have signed for an address: its domain gateway's, the external user's and our own users'.
+ *
+ * `models.reach` holds the keys that operators assigned to addresses and domains.
+ */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';

@@ -1,4 +1,8 @@
-/** Our users' keys, as a mail worker needs them to decrypt, sign and verify. */
+/**
+ * Our users' keys, as a mail worker needs them to decrypt, sign and verify.
+ *
+ * `models.reach` holds the keys that operators assigned to addresses and domains.
+ */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';

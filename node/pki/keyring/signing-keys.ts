@@ -43,7 +43,7 @@ export async function signingKeysOf(
 ): Promise<SigningKeys> {
   const person = ports.models.people.person(address);
   const domain = ports.models.people.domainOf(address);
-  // Every made-up address would take a seat.
+  // Every made-up address would count as a licensed user.
   if (isExternalSender && person === null && domain?.recipientCheck === 'none') return NONE;
   const hasOwn = Boolean(person?.[method === 'smime' ? 'smime' : 'openPgp']);
   // Do not provision keys for a user who can use the domain's.

@@ -24,7 +24,7 @@ export type HsmOperation =
       readonly lengthBytes: number;
     }
   | { readonly do: 'deriveSharedSecret'; readonly keyId: string; readonly peerPublicKey: Uint8Array }
-  /** Returns a MadeInHsm. `keyId` is new. */
+  /** Returns a GeneratedHsmKey. `keyId` is new. */
   | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
 
 /** A signature, key or shared secret, or the new key for `generate`. */

@@ -5,6 +5,7 @@ type KeysErrorCode =
   | 'wrong-password'
   | 'malformed'
   | 'unavailable'
+  /** The key is in an HSM and cannot be exported. */
   | 'key-stays';
 
 /** The end of an `unavailable` message when no gateway's token has the key, so that waiting will not help. */

@@ -8,6 +8,9 @@
  *
  * HSM keys behave like keys sealed in the log, except that they can be `unavailable` and cannot be exported
  * (`key-stays`).
+ *
+ * A `subject` is the owner of a secret, such as `person/<address>`. A `series` is the version number of a rotated key.
+ * A `box` is a short secret encrypted to an X25519 public key.
  */
 
 import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
@@ -237,7 +240,8 @@ export interface ClusterKeyPort {
 }
 
 // The part of KeysPort for external users' passwords, and the links and orders that carry them. Errors are as described
-// above.
+// above. A PDF pair is one sender and one recipient who share a PDF password. An order is a request to the messenger,
+// the external service that delivers passwords, for example by SMS.
 
 /**
  * A token's purpose: replying to a PDF, accepting an invitation, a portal session, a stored secret for operator

@@ -17,7 +17,7 @@ export interface PdfMailbox {
 }
 
 export interface PdfKeysPort {
-  /** The password in event `version` of the pair's stream. */
+  /** The password in event `version` of the stream of a pair (a sender and a recipient who share a password). */
   pdfPassword(request: { stream: string; version: number }): Promise<string>;
   /** The mailbox for reading online the messages sent with this password. */
   pdfMailbox(request: { stream: string; version: number }): Promise<PdfMailbox>;
@@ -28,7 +28,7 @@ export interface PdfKeysPort {
 }
 
 // The call to the `keys` process that only `web` may make, on a dedicated socket: decrypting the key of a decision
-// record file. The records hold subjects and attachment names, for replays and for testing a draft on past mail
+// record file. The records hold subjects and attachment names, for replays and for testing draft rules on past mail
 // (node/storage/decisions/).
 
 export interface DecisionKeysPort {

@@ -29,6 +29,7 @@ import type { CertificateStatus, ValidatePort } from './port.ts';
 export interface StatusPorts {
   readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
   readonly local: LocalCrls;
+  /** CRLs fetched from distribution points. */
   readonly lists: CrlCache;
   readonly responders: OcspClient;
   readonly nowMs: () => number;

@@ -107,6 +107,7 @@ const SLOTS_MIN = 1024; // A power of two.
 
 export interface SavedSerialIndex {
   readonly positions: Float64Array;
+  /** The first 32 bits of the SHA-256 of each serial. */
   readonly marks: Uint32Array;
   readonly count: number;
 }

@@ -40,6 +40,7 @@ const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspReply => 
   untilMs: null,
 });
 
+/** `client` is `inside` for the internal network and `stranger` for the public endpoint. */
 export async function answerOcsp(
   ports: ResponderPorts,
   request: Uint8Array,

@@ -6,6 +6,7 @@ import type { Server, Socket } from 'node:net';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 
 export interface ConnectionLimits {
+  /** The maximum number of connections in total. */
   readonly most: number;
   /** Allows for a company behind one address, while stopping any one network from taking every slot. Infinity behind a proxy. */
   readonly perNetwork: number;

@@ -100,7 +100,7 @@ export function certificateValidator(
     return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
   }
 
-  /** Rejects with `unavailable` if the `validate` process is down. `isVouchedFor` skips the path check. */
+  /** Rejects with `unavailable` if the `validate` process is down. `isExplicitlyTrusted` skips the path check. */
   async function evaluate(
     request: ValidationRequest,
     isExplicitlyTrusted = false,

@@ -1,7 +1,7 @@
 /**
  * Encrypts content for certificates: EnvelopedData in CBC, AuthEnvelopedData in GCM (RFC 5652 §6, RFC 5083, RFC 5084).
  *
- * Definite lengths, known before the first piece; content of any size flows through.
+ * Lengths are definite and computed in advance, so content of any size can be streamed.
  */
 import type { CipherGCM } from 'node:crypto';
 import {

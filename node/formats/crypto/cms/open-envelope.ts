@@ -282,7 +282,7 @@ function rereadContent<T>(request: OpenRequest, read: (stream: BerStream) => T):
 
 interface DecryptionPass {
   readonly isAuthentic: boolean;
-  /** The plaintext, or null if it was too large to buffer or went to `onPiece`. */
+  /** The plaintext, or null if it was too large to buffer or went to `onChunk`. */
   readonly held: readonly Uint8Array[] | null;
   readonly tagged: AuthTrailer;
 }

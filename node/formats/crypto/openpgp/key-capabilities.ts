@@ -5,6 +5,7 @@ import { parsedKey, validationTime } from './key-cache.ts';
 
 export type Ability =
   | { readonly can: true }
+  /** The key expired at `atMs`. */
   | { readonly can: false; readonly why: 'ended'; readonly atMs: number }
   /** `algorithm` is accepted on receipt, but no longer used for sending. */
   | { readonly can: false; readonly why: 'weak'; readonly algorithm: string }

@@ -1,4 +1,4 @@
-/** Chooses the part of one of our keys that signs, and makes signed messages (RFC 9580 §5.4 one-pass signature, §5.9 literal data). */
+/** Chooses the signing key or subkey, and builds signed messages (RFC 9580 §5.4, §5.9). */
 import { enums } from 'openpgp';
 import { cachedPerMinute, parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';

@@ -47,7 +47,7 @@ interface CertificateContent extends KeyToCertify {
 type FindViolations = (unsigned: X509Certificate) => string[];
 
 /**
- * Issues a certificate below `issuer`: with both key identifiers, and no longer than the issuer is valid.
+ * Issues a certificate signed by `issuer`: with both key identifiers, and no longer than the issuer is valid.
  *
  * Rejects with X509Error `profile-violation`.
  */

@@ -98,7 +98,7 @@ function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
   return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && hasSameScope(later, list);
 }
 
-/** Whether `changes` is a newer delta CRL whose base is no newer than `complete`. */
+/** Whether `delta` is a newer delta CRL whose base is no newer than `complete`. */
 function isDeltaOf(delta: VerifiedCrl, complete: VerifiedCrl): boolean {
   const { deltaBase, number } = delta.crl;
   if (deltaBase === null || complete.crl.deltaBase !== null || !hasSameScope(delta, complete)) return false;

@@ -31,6 +31,7 @@ export interface Problem {
   /** Without the URN prefix. Empty if the server gives none. */
   readonly type: string;
   readonly why: string;
+  /** The Retry-After time, if the server gave one. */
   readonly askAtMs: number | null;
 }
 

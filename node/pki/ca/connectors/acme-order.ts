@@ -27,7 +27,7 @@ export function readOrder(resume: string): StoredOrder | null {
 
 export const writeOrder = (order: StoredOrder): string => JSON.stringify(order);
 
-/** RFC 8823 §3 (6.), RFC 8555 §8.1. `first` is the part of the token that arrived by email. */
+/** RFC 8823 §3 (6.), RFC 8555 §8.1. `tokenPart1` is the part of the token that arrived by email. */
 export function challengeResponse({ account, joined, challenge }: StoredOrder, tokenPart1: string): string {
   const parts = [tokenPart1, challenge?.token ?? ''];
   const octets = (): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url')));

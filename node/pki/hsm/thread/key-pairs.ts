@@ -21,6 +21,7 @@ const keyIdentity = (keyClass: number, id: Buffer): Template => [
   { type: pkcs11.CKA_LABEL, value: LABEL },
 ];
 
+/** The mechanism, and the PKCS#11 attributes of the public and the private key. */
 interface KeyTemplate {
   readonly mechanism: number;
   readonly publicHalf: Template;

@@ -59,7 +59,7 @@ export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 
 const WRONG_PIN_ERRORS = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
-/** `byHand`: the PIN was just entered by a person. Only then is the token's final attempt used. */
+/** `byHand`: an administrator has just entered the PIN. Only then is the token's final attempt used. */
 export function logIn(
   session: TokenSession,
   { pin, byHand: isManual }: { pin: string; byHand: boolean },

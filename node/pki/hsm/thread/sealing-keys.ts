@@ -5,6 +5,9 @@
  * secret. The secret is then encrypted here with AES-256-GCM, with its name as additional data. A module therefore
  * needs only AES-CBC, which all support, and not GCM, which some lack and others allow only with their own IVs
  * (docs/adr/0013). The sealed format is `1 | IV (16) | tag (16) | ciphertext`.
+ *
+ * A sealing key is an AES key in the token that encrypts the gateway's stored secrets. The wrapping key is the token's
+ * RSA key, to which other tokens export a sealing key.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Template } from 'pkcs11js';

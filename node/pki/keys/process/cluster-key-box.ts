@@ -1,5 +1,6 @@
 /**
- * The box that delivers the cluster keys to a gateway, sealed to its node key, with the current wrapping key first.
+ * A sealed box that delivers the cluster keys to a gateway: they are encrypted to its X25519 node key, with the current
+ * wrapping key first.
  * Formats:
  *
  *   32 bytes                        a single key (legacy)

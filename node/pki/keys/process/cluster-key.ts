@@ -3,6 +3,8 @@
  *
  * They are stored in the vault as `cluster-key/<node>` (cluster-key-box.ts). A rotation (replace-cluster-key.ts) first
  * distributes the new key to all gateways as an additional one, so that no gateway ever meets a value it cannot unwrap.
+ *
+ * The box is that vault value: the list of keys, encrypted to this gateway's public key. A token is an HSM.
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
@@ -42,7 +44,7 @@ export class ClusterKey {
   }
 
   /**
-   * Loads this gateway's keys. If the vault has none, only a standalone gateway may create one (`mayMake`). In a
+   * Loads this gateway's keys. If the vault has none, only a standalone gateway may create one (`mayCreate`). In a
    * cluster another gateway must supply them, and until then this rejects with `unavailable`.
    */
   static async load(holder: ClusterKeyDeps, mayCreate: boolean): Promise<ClusterKey> {

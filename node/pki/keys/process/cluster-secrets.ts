@@ -3,7 +3,8 @@
  * status MAC.
  *
  * They are stored in the vault under the cluster key, so every gateway can open what another spooled and verify its
- * MACs. A removed gateway knows them, so its removal starts a new series. The newest series seals and signs.
+ * MACs. A removed gateway knows them, so its removal starts a new series (key version).
+ * The newest series seals and signs.
  */
 
 import { createHash, createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';

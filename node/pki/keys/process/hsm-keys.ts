@@ -50,6 +50,7 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
 }
 
 export interface HsmKeyRef {
+  /** `resident` marks a key that is stored in an HSM. */
   readonly form: 'resident';
   readonly keyId: string;
   readonly publicKey: KeyObject;

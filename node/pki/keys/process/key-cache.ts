@@ -2,7 +2,7 @@
  * A cache of decrypted private keys, each read from the sealed secret in its stream's first event.
  *
  * Keys are loaded on first use, so start-up time does not depend on their number. A key is cached for at most
- * OPEN_MS_MAX, which bounds how long an erased subject's keys stay in a running process.
+ * CACHE_MS_MAX, which bounds how long an erased subject's keys stay in a running process.
  */
 
 import { createPrivateKey, type KeyObject } from 'node:crypto';
@@ -183,7 +183,7 @@ export class KeyCache {
   }
 }
 
-/** The id of the key that an event at this place creates. */
+/** The id of the key that this event creates. */
 export function keyIdOf(eventRef: SecretEventRef): string {
   const keyId = eventRef.stream.slice(keyStream('').length);
   if (eventRef.stream !== keyStream(keyId) || keyId === '' || eventRef.version !== SECRET_VERSION) {

@@ -4,6 +4,8 @@
  *
  * One gateway performs a move, and another continues if it fails. Anything that cannot be done now is retried at a
  * later poll.
+ *
+ * The location (`home`) is software or a token (an HSM). A series is a version of the secrets that all gateways share.
  */
 
 import { randomBytes } from 'node:crypto';

@@ -1,6 +1,7 @@
 /**
  * The cluster's internal CAs (for gateways, etcd members and etcd clients). Their private keys are stored in the vault
- * and used only here. Each series is one key; every renewal and every generation starts a new one.
+ * and used only here. `series` is the version of a key. It increases with each renewal, and when the cluster is
+ * rebuilt after losing its majority.
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { KeysPort, NodeAuthorityName } from '#node/pki/keys/port.ts';

@@ -2,6 +2,8 @@
  * PDF passwords in the `keys` process: generated, sealed for their event, and decrypted from the log.
  *
  * No plaintext is cached. Each use reads the event and decrypts its secret.
+ *
+ * Each password belongs to a pair: one sender and one recipient. The pair has its own event stream.
  */
 
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';

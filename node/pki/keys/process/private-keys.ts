@@ -1,4 +1,9 @@
-/** The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts). */
+/**
+ * The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts).
+ *
+ * A key of form `resident` is stored in an HSM. A `series` is a key version, and a `box` is a file key encrypted to an
+ * X25519 public key.
+ */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
@@ -101,7 +106,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     async testHsmKey({ keyId }) {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return { kind: 'lacking' };
-      return hsmKeys.test({ ...key, residence: await keys.residenceOf(keyId) }); // The current residence, not the cached one.
+      return hsmKeys.test({ ...key, residence: await keys.residenceOf(keyId) }); // The current URIs, not the cached ones.
     },
     hsmKeyUsage: async () => hsmKeys.usage(),
     generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),

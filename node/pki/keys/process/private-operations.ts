@@ -7,7 +7,7 @@ import { signAsync } from './sign-async.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
-/** For operations that need the key material. Throws `key-stays` for an HSM key. */
+/** For operations that need the key material. Throws `key-stays` for an HSM (`resident`) key. */
 export function softwareKey(opened: OpenedKey): SoftwareKey {
   if (opened.form !== 'resident') return opened;
   throw new KeysError(

@@ -4,6 +4,8 @@
  *
  * A token's holder can neither read nor modify it, and any gateway can open it. Layout: version (1) | nonce (12) |
  * ciphertext | tag (16), in base64url. The purpose is the additional data.
+ *
+ * The messenger is the external service that delivers passwords, for example by SMS. An order is a request to it.
  */
 import {
   createCipheriv,

@@ -4,7 +4,8 @@
  *
  * Vault names: `data-key/<subject>`, `spool-key[-decisions][/<series>]`, `mac-key/<purpose>[/<series>]`,
  * `node-ca/<authority>-<series>`, `token-key/<purpose>`, `order-key`, `webmail-names`. Deleting `data-key/<subject>`
- * erases the subject, since data keys are never cached here.
+ * erases the subject, since data keys are never cached here. A subject is the owner of a secret, such as a user. A
+ * series is a key version.
  */
 
 import { createPrivateKey, type KeyObject, type KeyPairKeyObjectResult, randomBytes } from 'node:crypto';

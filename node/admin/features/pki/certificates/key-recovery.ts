@@ -3,27 +3,33 @@
  * both. Each exported key is recorded, and any required approval covers exactly the selected keys. `reach` says how a
  * key applies to the address: as the user's own, by assignment, or for the whole domain.
  */
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { awaitReadModels, clockOf, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
-import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
-import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { exportName } from './certificate-export.ts';
-import { fingerprintIn } from './known-certificates.ts';
+
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  clockOf,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import { exportName } from './certificate-export.ts';
+import type { ExportedFile, RecoverableKey } from './certificates-types.ts';
+import { fingerprintIn } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { passwordFor, staysInHsm } from './private-export.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { type ExportedFile, type RecoverableKey } from './certificates-types.ts';
-import { type KnownCertificate } from '#projections/certificates.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
-import { type OwnKey } from '#projections/own-keys.ts';
-import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 
 interface FoundKey {
   readonly row: RecoverableKey;

@@ -2,12 +2,13 @@
  * All certificates that the admin server shows: those in certificate streams, and those of our own CAs, which are in
  * the CA streams.
  */
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { type KnownCertificate } from '#projections/certificates.ts';
-import { type ReadModels } from '#projections/read-models.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 /** The fingerprint in `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
 export const fingerprintIn = (id: string): string => id.slice(id.indexOf('/') + 1);

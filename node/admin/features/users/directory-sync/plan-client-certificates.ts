@@ -4,22 +4,23 @@
  *
  * Users may be able to write to their own entries, so an entry is never trusted about anyone else.
  */
-import { CERTIFICATES_MAX, type Holder } from '#domain/users/client-certificates.ts';
-import { addressesOf, entriesOf, isDisabled, type EntriesByName } from './accounts.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+
 import { createHash } from 'node:crypto';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import type { CertificateFacts } from '#domain/pki/certificates/certificate.ts';
+import { CERTIFICATES_MAX, type Holder } from '#domain/users/client-certificates.ts';
+import type { ListEntry } from '#domain/users/list-entry.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import { type CertificateFacts } from '#domain/pki/certificates/certificate.ts';
-import { type DirectoryEntry } from '#node/platform/fetch/port.ts';
-import { type DirectoryProjection } from '#projections/directory.ts';
-import { type KnownCertificate } from '#projections/certificates.ts';
-import { type ListEntry } from '#domain/users/list-entry.ts';
-import { type PassedOver, type WhyPassedOver } from './directories-types.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { DirectoryProjection } from '#projections/directory.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { addressesOf, type EntriesByName, entriesOf, isDisabled } from './accounts.ts';
+import type { PassedOver, WhyPassedOver } from './directories-types.ts';
 
 const VALUE_BYTES_MAX = 64 * 1024; // A signed message with a chain of post-quantum certificates.
 const CERTIFICATE_BYTES_MAX = 16 * 1024; // The event log keeps it forever.

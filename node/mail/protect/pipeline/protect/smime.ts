@@ -1,22 +1,26 @@
 /** Protects messages with S/MIME as a stream: signed (clear or opaque), then encrypted. Each message is signed only once. */
 
-import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
-import { allSupportPostQuantum, chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
-import { innerEntity, type InnerEntity } from './inner-entity.ts';
-import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
-import { measuredContent, type Content } from '#node/formats/crypto/cms/content.ts';
-import { micalgOf, signDetached, signOpaque, type SignRequest } from '#node/formats/crypto/cms/sign.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
+import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { DomainSigningMode, TimeStampDemand } from '#domain/policy/plan.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { reason, type Reason } from '#domain/policy/reasons.ts';
-import { type DomainSigningMode, type TimeStampDemand } from '#domain/policy/plan.ts';
-import { type PipelinePorts } from '../contracts/ports.ts';
-import { type PlannedMail, type Version } from '#domain/mail/stages.ts';
-import { type Protected, type Protector } from '../contracts/rewritten-mail.ts';
-import { type RecipientKeys } from '../contracts/requests.ts';
-import { type SigningKeys } from '#node/pki/keyring/signing-keys.ts';
+import {
+  allSupportPostQuantum,
+  chooseEncryptionAlgorithms,
+  chooseScheme,
+} from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { type Content, measuredContent } from '#node/formats/crypto/cms/content.ts';
+import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
+import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { RecipientKeys } from '../contracts/requests.ts';
+import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
+import { type InnerEntity, innerEntity } from './inner-entity.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
 class TimeStampPending extends Error {
