@@ -62,6 +62,7 @@ export class Reconcile {
   #dueNs = 0n;
   #comparing = false;
   #copying = false;
+  #isStopped = false;
 
   constructor(ports: ReconcilePorts) {
     this.#ports = ports;
@@ -82,6 +83,11 @@ export class Reconcile {
   /** Brings the next comparison forward. */
   compareSoon(): void {
     this.#compareRequested = true;
+  }
+
+  /** A scan in progress then removes nothing, because the registry no longer learns of new messages. */
+  stop(): void {
+    this.#isStopped = true;
   }
 
   /** Never rejects. */
@@ -147,6 +153,7 @@ export class Reconcile {
       if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
     }
     const second = await localMessages(layout);
+    if (this.#isStopped) return;
     const onDisk = first.live.union(second.live);
     for (const id of [...registry.ids()]) if (!onDisk.has(id) && this.#isOld(id, beganNs)) this.done(id);
     for (const id of second.kept) if (!onDisk.has(id) && !registry.get(id)) this.done(id);

@@ -138,6 +138,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     counts,
     async stop() {
       following.stop();
+      reconcile.stop();
       await stopTicks();
       ownSpool.close();
       owner.notifier.stop();

@@ -168,3 +168,34 @@ describe('a message whose holder is gone', () => {
     assert.deepEqual(reconcile.uncopied(), [ID]);
   });
 });
+
+describe('a kept original that the registry does not know', () => {
+  for (const [isStopped, expected] of [
+    [false, [ID]],
+    [true, []],
+  ] as const) {
+    it(
+      isStopped ? 'stays if the gateway is stopped during the scan' : 'is removed by the scan',
+      async (t) => {
+        const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-copies-')));
+        t.after(() => rmSync(layout.root, { recursive: true }));
+        mkdirSync(layout.spoolKept, { recursive: true });
+        writeFileSync(join(layout.spoolKept, `${ID}.sgf`), 'mail');
+        const nowNs = (): bigint => process.hrtime.bigint();
+        const removed: string[] = [];
+        const reconcile = new Reconcile({
+          layout,
+          registry: new MessageRegistry(nowNs),
+          kept: { end: (id: string) => removed.push(id) },
+          ownSpool: () => ({ dropAgain: async () => {} }),
+          view: () => null,
+          nowNs,
+        } as unknown as ReconcilePorts);
+        const comparison = reconcile.compare();
+        if (isStopped) reconcile.stop();
+        await comparison;
+        assert.deepEqual(removed, expected);
+      },
+    );
+  }
+});
