@@ -130,13 +130,13 @@ export type PartnerPort = Pick<
  * can reuse the gateway's decryption and signing code. `keyId` is ignored: there is one key of each kind.
  */
 export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
-  const opened = { form: 'pkcs8', key: smime.key } as const;
+  const signingKey = { form: 'pkcs8', key: smime.key } as const;
   return {
-    sign: async ({ scheme, tbs }) => signWith(opened, scheme, tbs),
+    sign: async ({ scheme, tbs }) => signWith(signingKey, scheme, tbs),
     unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
       unwrapRsa(smime.key, transport, ciphertext, lengthBytes),
-    deriveSharedSecret: async ({ peerPublicKey }) => sharedSecretWith(opened, peerPublicKey),
-    decapsulate: async ({ ciphertext }) => decapsulateWith(opened, ciphertext),
+    deriveSharedSecret: async ({ peerPublicKey }) => sharedSecretWith(signingKey, peerPublicKey),
+    decapsulate: async ({ ciphertext }) => decapsulateWith(signingKey, ciphertext),
     openPgpSessionKey: async ({ pkesk }) => sessionKeyOf(openPgp.key, pkesk),
     async openPgpSign(request) {
       const packet = unlockedPackets(openPgp.key).find((p) => p.getFingerprint() === request.fingerprint);

@@ -23,7 +23,7 @@ import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { entityOf, type MailContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { CallMain, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
-import { newBudget, openLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
+import { newDecompressionBudget, unwrapLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
 import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -75,7 +75,7 @@ export async function readAsPartner(
   if (!outer) return { reading: UNREADABLE, certificates: [] };
   const certificates: Uint8Array[] = [];
   const from = parseFrom(outer.entity.header.fields);
-  const { layers, content, left } = await openLayers(outer, {
+  const { layers, content, left } = await unwrapLayers(outer, {
     recipient: keysFor(partner, request.recipients),
     ports: {
       settings: { layout: { scratch: join(layout.mailbox, 'scratch') } },
@@ -86,7 +86,7 @@ export async function readAsPartner(
     mail: { spoolId: '', messageId: null },
     sender: senderOf(outer.entity.header),
     atMs: request.atMs,
-    budget: newBudget(),
+    budget: newDecompressionBudget(),
     knowledge: null,
     weakCiphers: [],
   });
@@ -149,11 +149,14 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
 }
 
 /** Validates signers from the partner's point of view. `seen` collects the message's certificates. */
-function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): CallMain {
+function partnerResponder(
+  { authorities, openPgpKeys }: KnownToPartner,
+  signerCertificates: Uint8Array[],
+): CallMain {
   const callMain = async (request: string, params: unknown): Promise<unknown> => {
     if (request === 'signer') {
       const signer = params as SignerQuery;
-      seen.push(signer.certificate, ...signer.others);
+      signerCertificates.push(signer.certificate, ...signer.others);
       return validateSigner(signer, authorities);
     }
     if (request === 'announced') return null; // The demo partner stores nothing.

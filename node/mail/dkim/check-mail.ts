@@ -33,7 +33,7 @@ export async function checkMail(
   const { sender } = header.envelope;
   try {
     const { authenticate } = await import('mailauth'); // Large, so loaded only if checks are enabled.
-    const found = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
+    const authResults = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
       ip: peerAddress,
       helo,
       ...(sender !== null && { sender }),
@@ -42,15 +42,15 @@ export async function checkMail(
       disableBimi: true,
       strict: true,
     });
-    const { dkim, arc, dmarc } = found;
-    const spf = found.spf || null;
+    const { dkim, arc, dmarc } = authResults;
+    const spf = authResults.spf || null;
     // An internal server relayed the message, so the original client's address is unknown.
     const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
     const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
     const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
     const outcomes: CheckResults = {
       spf: isRelayed ? 'none' : parseAuthResult(spf?.status.result),
-      dkim: best(dkimResults),
+      dkim: bestResult(dkimResults),
       dmarc: isRelayed && dmarcResult === 'fail' ? 'none' : dmarcResult,
       arc: arc ? parseAuthResult(arc.status.result) : 'none',
     };
@@ -79,7 +79,7 @@ export async function checkMail(
 const RANKS: readonly AuthResult[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
 
 /** One valid signature is enough (RFC 6376 §6.1). */
-const best = (outcomes: readonly AuthResult[]): AuthResult =>
+const bestResult = (outcomes: readonly AuthResult[]): AuthResult =>
   RANKS.find((outcome) => outcomes.includes(outcome)) ?? 'none';
 
 /** Puts each method on its own line. Values are sanitised so that a sender cannot inject line breaks. */

@@ -4,13 +4,13 @@ import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime
 import { type CheckResults, parseAuthResult } from '#domain/policy/mail-authentication.ts';
 
 export const forgedResults = (header: Header, hostname: string): HeaderField[] =>
-  fieldsNamed(header, 'authentication-results').filter(({ value }) => namesHost(value, hostname));
+  fieldsNamed(header, 'authentication-results').filter(({ value }) => hasAuthservId(value, hostname));
 
 /**
  * Reads the results that a message attributes to this gateway, or returns null. Only the dry run uses this, to evaluate
  * a saved or hypothetical message. It is never trusted for live mail.
  */
-export function writtenResults(header: Header, hostname: string): CheckResults | null {
+export function claimedResults(header: Header, hostname: string): CheckResults | null {
   const [field] = forgedResults(header, hostname);
   if (!field) return null;
   const resultsOf = (method: string): string[] =>
@@ -24,7 +24,7 @@ export function writtenResults(header: Header, hostname: string): CheckResults |
  * The authserv-id comes first, possibly quoted or after comments (§2.2). An unparsable field counts if it mentions the
  * host name anywhere.
  */
-function namesHost(value: string, hostname: string): boolean {
+function hasAuthservId(value: string, hostname: string): boolean {
   const text = withoutComments(value);
   if (text === null) return value.toLowerCase().includes(hostname.toLowerCase());
   const quoted = /^\s*"((?:[^"\\]|\\.)*)"/.exec(text)?.[1]?.replace(/\\(.)/g, '$1');

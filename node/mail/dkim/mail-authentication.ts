@@ -32,8 +32,8 @@ export function mailAuthentication(ports: AuthenticationPorts): MailAuthenticati
       return checks.seals && checks.sealer === null ? { ...checked, sealers: Object.keys(signers) } : checked;
     },
     async finish(copies) {
-      const now = await signing();
-      return Promise.all(copies.map((copy) => finishCopy(copy, now, ports)));
+      const signingConfig = await signing();
+      return Promise.all(copies.map((copy) => finishCopy(copy, signingConfig, ports)));
     },
   };
 }

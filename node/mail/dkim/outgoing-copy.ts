@@ -72,14 +72,14 @@ export async function finishCopy(
   if (!shouldSign && !stripsForgedResults && !checked) return { header, pieces };
   const { whole, parts } = partsOf(pieces, ports.scratch);
   if (!parts) return { header, pieces: whole.chunks() };
-  if (!shouldSign) return sealed(copy, parts, signing, ports);
+  if (!shouldSign) return addArcSeal(copy, parts, signing, ports);
   const domain = signerOf(copy, parts.header, signing);
   if (domain === null) return { header, pieces: whole.chunks() };
   const mail = { header, parts };
   // An existing signature that is kept must remain valid.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
   const outgoing = isSigned ? mail : inTransportForm(mail, whole, ports.scratch);
-  return signed(copy, outgoing, domain, signing, ports);
+  return addDkimSignatures(copy, outgoing, domain, signing, ports);
 }
 
 function withHostsHidden(
@@ -87,7 +87,7 @@ function withHostsHidden(
   { hostname, scratch }: SigningPorts,
 ): Iterable<Uint8Array> {
   const { whole, parts } = partsOf(pieces, scratch);
-  return parts ? serialise(NOTHING, withoutInternalHosts(parts, hostname)) : whole.chunks();
+  return parts ? serialise(NO_BYTES, withoutInternalHosts(parts, hostname)) : whole.chunks();
 }
 
 function* serialise(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
@@ -103,21 +103,23 @@ function signerOf({ writtenBy }: OutgoingCopy, header: Header, signing: MailSign
   return from === writtenBy.domain && Object.hasOwn(signing.signers, from) ? from : null;
 }
 
-async function signed(
+async function addDkimSignatures(
   { untouched }: OutgoingCopy,
   { header, parts }: OutgoingMessage,
   domain: string,
   { signers }: MailSigning,
   { keys }: SigningPorts,
 ): Promise<QueueCopy> {
-  const isOld = (field: HeaderField): boolean =>
+  const isStaleSignature = (field: HeaderField): boolean =>
     field.key === 'dkim-signature' && hasSigningDomain(field, domain);
-  const mail = untouched ? parts : withFields(parts, (field) => (isOld(field) ? NOTHING : field.raw));
+  const mail = untouched
+    ? parts
+    : withFields(parts, (field) => (isStaleSignature(field) ? NO_BYTES : field.raw));
   const fields = await dkimFields(mail, domain, signers[domain] ?? [], keys, Date.now());
   return { header, pieces: serialise(fields, mail) };
 }
 
-async function sealed(
+async function addArcSeal(
   { header, checked }: OutgoingCopy,
   parts: MailParts,
   signing: MailSigning,
@@ -125,14 +127,14 @@ async function sealed(
 ): Promise<QueueCopy> {
   const { envelope, zone } = header;
   const forged = new Set(zone === 'inside' ? forgedResults(parts.header, hostname) : []);
-  const mail = withFields(parts, (field) => (forged.has(field) ? NOTHING : field.raw));
-  if (!checked) return { header, pieces: serialise(NOTHING, mail) };
+  const mail = withFields(parts, (field) => (forged.has(field) ? NO_BYTES : field.raw));
+  if (!checked) return { header, pieces: serialise(NO_BYTES, mail) };
   const { results, chain } = checked;
   const resultsField =
-    zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NOTHING;
+    zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NO_BYTES;
   const signer = sealerOf(signing, envelope.recipients[0]?.address ?? '');
   const seal = signer && chain && (await arcFields(mail, signer, { results, chain }, keys, Date.now()));
-  return { header, pieces: serialise(Buffer.concat([seal || NOTHING, resultsField]), mail) };
+  return { header, pieces: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), mail) };
 }
 
 /** Seals with RSA, which every ARC verifier supports. */
@@ -143,7 +145,7 @@ function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer |
   return key ? { domain, key } : null;
 }
 
-const NOTHING = new Uint8Array();
+const NO_BYTES = new Uint8Array();
 
 /** Returns null unless From has exactly one domain. */
 function domainOfFrom(header: Header): string | null {

@@ -40,9 +40,9 @@ export async function arcFields(
   const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
   const newSet = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
   // With a failed chain, the seal covers only its own set (§5.1.2).
-  const earlier =
+  const earlierSets =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
-  const sealed = [...earlier, ...newSet, unsignedField(seal)].join('\r\n');
+  const sealed = [...earlierSets, ...newSet, unsignedField(seal)].join('\r\n');
   return Buffer.from(
     withSignature(seal, await signatureOf(keys, key, sealed)) + signed + resultsField,
     'latin1',

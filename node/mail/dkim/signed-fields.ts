@@ -38,9 +38,9 @@ export function signedFields({ fields }: Header, extraNames: readonly string[] =
   const byName = Map.groupBy(fields, ({ key }) => key);
   const names: string[] = [];
   let text = '';
-  const sign = (name: string, more: number): void => {
+  const sign = (name: string, oversignCount: number): void => {
     const all = byName.get(name.toLowerCase()) ?? [];
-    for (let count = all.length + more; count > 0; count -= 1) names.push(name);
+    for (let count = all.length + oversignCount; count > 0; count -= 1) names.push(name);
     for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // Bottom up (§5.4.2).
   };
   for (const name of OVERSIGNED) sign(name, 1);

@@ -232,7 +232,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
-  const ending = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
+  const finisher = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
   const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({
     entry: new URL('./worker.ts', import.meta.url),
     workers: settings.protect.workers,
@@ -260,7 +260,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
   /** How often recipients have been split off to wait for a lookup. */
   let splits = 0n;
   const hold = (job: SpooledJob, reason: string): Promise<void> =>
-    quarantineMessage(job, reason, { layout, keys, journal, ending, nowMs });
+    quarantineMessage(job, reason, { layout, keys, journal, ending: finisher, nowMs });
   const dispatch = dispatcher<PipelineResult>(
     {
       pool,
@@ -269,7 +269,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
         if (record !== null) records?.write(record);
         journal.write({ atMs: nowMs(), event: 'decided', ...report });
         deps.authorities.mail(report.verdict);
-        await ending.end(job, report);
+        await finisher.end(job, report);
         if (report.recipients.some(({ why }) => why === LOOKUP_PENDING)) splits += 1n;
       },
       isHere: ({ path }) => existsSync(path),
@@ -280,5 +280,5 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     inFlight.suspects,
   );
   shutdown.add(dispatch.idle);
-  return { pool, dispatch, journal, ending, hold, splits: () => splits, shutdown };
+  return { pool, dispatch, journal, ending: finisher, hold, splits: () => splits, shutdown };
 }

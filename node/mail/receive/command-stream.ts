@@ -4,7 +4,7 @@
  * It replaces smtp-server's parser, which ends a command at a bare LF and lets bare CR and LF into messages. Chunks are
  * handled one at a time, so a waiting command or message applies backpressure to the socket.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { SMTPStream } from 'smtp-server/lib/smtp-stream.js';
 
 /** 512 (RFC 5321 §4.5.3.1.4), plus 1,122 for RCPT (RFC 3461 §4, RFC 6531 §3.4), plus room for long addresses. */
@@ -73,11 +73,11 @@ export class CommandStream extends SMTPStream {
       if (this.#consumer === null) {
         rest = await this.#feedLine(rest);
       } else {
-        const taking = this.#consumer.take(rest);
-        const taken = typeof taking === 'number' ? taking : await taking;
-        if (taken === NEEDS_MORE) break;
+        const result = this.#consumer.take(rest);
+        const consumedBytes = typeof result === 'number' ? result : await result;
+        if (consumedBytes === NEEDS_MORE) break;
         this.#consumer = null;
-        rest = rest.subarray(taken);
+        rest = rest.subarray(consumedBytes);
       }
     }
     this.#restBytes = 0;
@@ -110,7 +110,7 @@ export class CommandStream extends SMTPStream {
     this.#commandsSinceYield += 1;
     if (this.#commandsSinceYield >= SYNC_COMMANDS_MAX) {
       this.#commandsSinceYield = 0;
-      await nextTurn();
+      await yieldToEventLoop();
     }
     return rest.subarray(lf + 1);
   }

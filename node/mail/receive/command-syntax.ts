@@ -17,9 +17,9 @@ export function withStandardPath(line: Buffer, domain: string): Buffer {
   const [prefix, keyword] = KEYWORD.exec(text) ?? [];
   if (prefix === undefined || keyword === undefined) return line;
   const rest = text.slice(prefix.length);
-  const [, written, parameters = ''] = BRACKETED.exec(rest) ?? BARE.exec(rest) ?? [];
-  if (written === undefined) return line;
-  const address = written.replace(/^ +| +$/g, '');
+  const [, rawAddress, parameters = ''] = BRACKETED.exec(rest) ?? BARE.exec(rest) ?? [];
+  if (rawAddress === undefined) return line;
+  const address = rawAddress.replace(/^ +| +$/g, '');
   // RFC 5321 §4.5.1: the recipient `postmaster` needs no domain.
   const isComplete =
     address === '' || address.includes('@') || /^RCPT.* postmaster$/i.test(`${keyword} ${address}`);
@@ -28,7 +28,7 @@ export function withStandardPath(line: Buffer, domain: string): Buffer {
 }
 
 /** Trailing white space in a command line is tolerated (RFC 5321 §4.1.1). */
-export function withoutEndSpace(line: Buffer): Buffer {
+export function withoutTrailingSpace(line: Buffer): Buffer {
   let end = line.length;
   while (end > 0 && (line[end - 1] === 0x20 || line[end - 1] === 0x09)) end -= 1;
   return line.subarray(0, end);

@@ -21,7 +21,7 @@ const CRLF = '\r\n';
  *
  * RFC 1845 offsets exclude dot-stuffing. When resuming in mid-line, a leading dot would be ambiguous.
  */
-class WholeLines implements MessageSink {
+class WholeLineSink implements MessageSink {
   readonly #incoming: IncomingMessage;
   #rest: Buffer = Buffer.alloc(0);
   #isWhole = true;
@@ -70,8 +70,8 @@ class AlreadyAcceptedSink implements MessageSink {
   readonly #reply: Promise<Reply>;
   #hasExtraData = false;
 
-  constructor(answer: Promise<Reply>) {
-    this.#reply = answer;
+  constructor(finalReply: Promise<Reply>) {
+    this.#reply = finalReply;
   }
 
   push(piece: Uint8Array): undefined {
@@ -143,7 +143,7 @@ export class MessageTransfer {
     const open = this.#take();
     if (open === null) return;
     const { transaction, incoming, sink } = open;
-    const isWhole = !(sink instanceof WholeLines) || sink.isWhole;
+    const isWhole = !(sink instanceof WholeLineSink) || sink.isWhole;
     if (transaction.checkpoint !== null && incoming !== null && isWhole) {
       this.#context.checkpoints.keep(transaction.checkpoint, transaction.peer, transaction, incoming);
     } else sink.abort();
@@ -172,7 +172,7 @@ export class MessageTransfer {
   #begin(transaction: Transaction, incoming: IncomingMessage): OpenMessage {
     const { checkpoint } = transaction;
     const isResumable = checkpoint !== null && !transaction.isBinary;
-    const open = { transaction, incoming, sink: isResumable ? new WholeLines(incoming) : incoming };
+    const open = { transaction, incoming, sink: isResumable ? new WholeLineSink(incoming) : incoming };
     this.#open = open;
     if (checkpoint !== null) {
       this.#context.checkpoints.opened(checkpoint, () => {
@@ -236,12 +236,12 @@ export class MessageTransfer {
 
   async #finish({ transaction, incoming, sink }: OpenMessage): Promise<void> {
     this.#session.setWaiting(true);
-    const answer = sink.finish();
+    const finalReply = sink.finish();
     if (transaction.checkpoint !== null && incoming !== null) {
       const { checkpoint, peer } = transaction;
-      this.#context.checkpoints.answered(checkpoint, peer, transaction, incoming.sizeBytes, answer);
+      this.#context.checkpoints.answered(checkpoint, peer, transaction, incoming.sizeBytes, finalReply);
     }
-    const reply = await answer;
+    const reply = await finalReply;
     this.#session.setWaiting(false);
     this.#open = null;
     this.#session.ended(incoming, reply);

@@ -159,8 +159,8 @@ const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] =
 function checkParameters({ without }: CompiledRule, text: string): Rejection | null {
   if (without.size === 0) return null;
   const parameters = text.slice(text.lastIndexOf('>') + 1).split(' ');
-  const isMissing = PARAMETERS.some(
+  const usesDisabledExtension = PARAMETERS.some(
     ([extension, parameter]) => without.has(extension) && parameters.some((word) => parameter.test(word)),
   );
-  return isMissing ? POLICY_REJECTIONS.parameter : null;
+  return usesDisabledExtension ? POLICY_REJECTIONS.parameter : null;
 }

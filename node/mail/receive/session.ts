@@ -22,10 +22,10 @@ import type { ClientCertificate, SessionFacts, Zone } from '#domain/formats/smtp
 import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
 import { CommandStream } from './command-stream.ts';
-import { heloOf, isPathCommand, withoutEndSpace, withStandardPath } from './command-syntax.ts';
+import { heloOf, isPathCommand, withoutTrailingSpace, withStandardPath } from './command-syntax.ts';
 import type { PublishedPolicy } from './connection-policy/policy-file.ts';
 import { SessionLog } from './connection-policy/session-log.ts';
-import { type NamedClient, readXclient, XCLIENT_ATTRIBUTES } from './connection-policy/xclient.ts';
+import { readXclient, XCLIENT_ATTRIBUTES, type XclientAttributes } from './connection-policy/xclient.ts';
 import type { ReceiveContext } from './context.ts';
 import { clientCertificateOf } from './devices/client-certificate.ts';
 import type { RejectionReason } from './devices/device-activity.ts';
@@ -45,7 +45,10 @@ const VERB_CHARS = 4;
 
 type Done = () => void;
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;
-type Proof = { readonly device: RegisteredDevice; readonly by: NonNullable<SessionFacts['provenBy']> };
+type DeviceAuthentication = {
+  readonly device: RegisteredDevice;
+  readonly by: NonNullable<SessionFacts['provenBy']>;
+};
 
 /** The listener's view of a connection. */
 export interface Admission {
@@ -81,7 +84,7 @@ export class ReceiveSession extends SMTPConnection {
   /** The facts of a proxied client, which inherits none of this connection's authentication. */
   #proxiedFacts: Partial<SessionFacts> | null = null;
   /** The client that a proxy has named with XCLIENT. */
-  #client: NamedClient | null = null;
+  #client: XclientAttributes | null = null;
   /** The device that has authenticated. It stays set while the device is disabled, because it may be enabled again. */
   #signedIn: RegisteredDevice | null = null;
   readonly #admission: Admission;
@@ -214,7 +217,7 @@ export class ReceiveSession extends SMTPConnection {
   override _onCommand(raw: Buffer, callback?: Done): void {
     this.#log?.command(raw);
     if (this.#interceptByRule(raw)) return void callback?.();
-    const line = this.#inStandardSyntax(withoutEndSpace(raw));
+    const line = this.#inStandardSyntax(withoutTrailingSpace(raw));
     if (!this._upgrading && line.some((octet) => octet < 0x20 || octet === 0x7f)) {
       this.#rejectLine(line, REPLIES.controlCharacter);
       callback?.();
@@ -454,7 +457,7 @@ export class ReceiveSession extends SMTPConnection {
     return this.#listener.forDevices === true;
   }
 
-  #authenticatedDevice({ zone, peerAddress, clientCertificate }: Facts): Proof | null {
+  #authenticatedDevice({ zone, peerAddress, clientCertificate }: Facts): DeviceAuthentication | null {
     const { devices } = this.#context.deviceAccess;
     if (this.#signedIn !== null) {
       const { name, passwords } = this.#signedIn;
@@ -546,7 +549,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** Checks From too, because recipients see it and signatures are made for it. */
-  #headerCheck({ device, by }: Proof): HeaderCheck {
+  #headerCheck({ device, by }: DeviceAuthentication): HeaderCheck {
     return (octets) => {
       const header = parseHeader(octets, 0);
       const from = parseFrom(header?.fields ?? []);
@@ -626,13 +629,13 @@ export class ReceiveSession extends SMTPConnection {
   #applyXclient(command: Buffer, { rule }: CompiledRule): void {
     // Not after AUTH: the authenticated identity must not carry over to another client.
     const isOutOfSequence = this.#transaction !== null || this.#signedIn !== null;
-    const named = isOutOfSequence ? null : readXclient(command.toString('utf8').trimEnd());
-    if (named === null) {
+    const attributes = isOutOfSequence ? null : readXclient(command.toString('utf8').trimEnd());
+    if (attributes === null) {
       this.#reply(isOutOfSequence ? REPLIES.nestedMail : REPLIES.syntax);
       return;
     }
-    const isNewClient = named.address !== undefined && this.#client?.address !== undefined;
-    const client: NamedClient = isNewClient ? named : { ...this.#client, ...named }; // Nothing carries over from a previous client.
+    const isNewClient = attributes.address !== undefined && this.#client?.address !== undefined;
+    const client: XclientAttributes = isNewClient ? attributes : { ...this.#client, ...attributes }; // Nothing carries over from a previous client.
     this.#client = client;
     const { peer, localAddress, localPort } = this.#connection;
     this.#connection = {
@@ -649,11 +652,11 @@ export class ReceiveSession extends SMTPConnection {
     this.hostNameAppearsAs = false; // The client must send EHLO again.
     this.openingCommand = false;
     this._resetSession();
-    this.#greetAgain(named.address !== undefined);
+    this.#greetAgain(attributes.address !== undefined);
   }
 
   #factsOf(
-    { address, name, login, helo, isExtended }: NamedClient,
+    { address, name, login, helo, isExtended }: XclientAttributes,
     trustsLogin: boolean,
   ): Partial<SessionFacts> {
     const isOurs = trustsLogin && typeof login === 'string';
@@ -667,9 +670,9 @@ export class ReceiveSession extends SMTPConnection {
     };
   }
 
-  #greetAgain(isOther: boolean): void {
-    const rejection = isOther ? checkConnection(this.#context, this.#connection) : null;
-    const full = isOther && !rejection && !this.#admission.countAs(this.#connection.peer);
+  #greetAgain(addressChanged: boolean): void {
+    const rejection = addressChanged ? checkConnection(this.#context, this.#connection) : null;
+    const full = addressChanged && !rejection && !this.#admission.countAs(this.#connection.peer);
     const reply = rejection ?? (full ? REPLIES.tooManyConnections : null);
     if (reply === null) this._sendGreeting();
     else {

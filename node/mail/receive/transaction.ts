@@ -160,17 +160,18 @@ export class Transaction {
     const { recipients, verifier } = this.#context;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
-    const known = isOurs ? recipients.classify(address) : 'unknown';
+    const classification = isOurs ? recipients.classify(address) : 'unknown';
     if (!isOurs && this.#cloud !== null) {
       this.#isProvisional = true; // The header will identify the tenant.
       return null;
     }
     // Check again after the reload, which may have added the recipient.
-    if (known === 'unknown' && !isAllKnown)
+    if (classification === 'unknown' && !isAllKnown)
       return (await recipients.isAllKnown()) ? this.#rejectionOf(address, true) : REPLIES.notKnownYet;
     if (!isOurs) return REPLIES.relayDenied;
-    if (known === 'unknown') return REPLIES.noSuchRecipient;
-    if (known === 'ask' && (await verifier.verify(address)) === 'refused') return REPLIES.noSuchRecipient;
+    if (classification === 'unknown') return REPLIES.noSuchRecipient;
+    if (classification === 'ask' && (await verifier.verify(address)) === 'refused')
+      return REPLIES.noSuchRecipient;
     return null;
   }
 

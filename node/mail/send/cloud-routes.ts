@@ -12,7 +12,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
-import { MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { MODERN_TLS } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -25,7 +25,7 @@ const START_TRIES = 40; // `protect` may still be encrypting the file to a new q
 
 export interface CloudRoutes {
   /** Returns a router that tries these routes first. */
-  before(others: RouteOf): RouteOf;
+  before(fallback: RouteOf): RouteOf;
   stop(): void;
 }
 
@@ -85,8 +85,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       const route = isCurrent ? test : { ...UNKNOWN_ROUTE, name: cloud.test.server };
       return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
     }
-    const home = routes.find(({ returns, domains }) => returns && domains.includes(domain));
-    if (home) return { route: home, direction: 'in' };
+    const mailboxRoute = routes.find(({ returns, domains }) => returns && domains.includes(domain));
+    if (mailboxRoute) return { route: mailboxRoute, direction: 'in' };
     const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
     return relay ? { route: relay, direction: 'out' } : null;
   }
@@ -97,7 +97,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const ca = [...getCACertificates('default'), ...(caFile === null ? [] : [readPemFile(caFile)])];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
     const result = {
-      secureContext: createSecureContext({ ...MODERN, ca, ...clientCertificate }),
+      secureContext: createSecureContext({ ...MODERN_TLS, ca, ...clientCertificate }),
       rejectUnauthorized: true,
     };
     contexts.set(key, result);
@@ -127,9 +127,9 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   }
 
   return {
-    before: (others) => (address, requireTls, comesBack, header) => {
+    before: (fallback) => (address, requireTls, comesBack, header) => {
       const found = routes.length === 0 || comesBack || !header ? null : routeOf(address, header);
-      return found ? specOf(found.route, found.direction) : others(address, requireTls, comesBack, header);
+      return found ? specOf(found.route, found.direction) : fallback(address, requireTls, comesBack, header);
     },
     stop,
   };

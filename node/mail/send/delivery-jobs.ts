@@ -20,7 +20,7 @@ import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import type { Settlement } from './settlement.ts';
 
-const HELD_BYTES_MAX = 32 * 1024 * 1024; // The memory budget for waiting messages. Beyond it, they are read again when their turn comes.
+const CACHED_BYTES_MAX = 32 * 1024 * 1024; // The memory budget for waiting messages. Beyond it, they are read again when their turn comes.
 export const DAMAGED = 'the queued message is damaged';
 /** Another gateway delivers the message. */
 const TAKEN_OVER = { act: 'delete', by: 'cluster' } as const;
@@ -133,7 +133,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     }
     const { webmail } = attempt.header;
     const marked = mail && tenant ? withPrefix(mail, tenant.front(attempt.header)) : mail;
-    const sent = marked && webmail ? packedMail(marked, webmail) : marked;
+    const sent = marked && webmail ? webmailPayload(marked, webmail) : marked;
     const end = sent === null ? 'unreadable' : await transmit(attempt, progress, slot, sent);
     if (end === 'unreadable') {
       attempt.unreadable = true;
@@ -195,11 +195,11 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     }
   }
 
-  return { mayKeep: (bytes) => heldBytes + bytes <= HELD_BYTES_MAX, jobOf };
+  return { mayKeep: (bytes) => heldBytes + bytes <= CACHED_BYTES_MAX, jobOf };
 }
 
 /** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
-function packedMail(mail: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
+function webmailPayload(mail: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
   const json = Buffer.from(JSON.stringify(delivery));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(json.length);

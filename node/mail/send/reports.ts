@@ -58,7 +58,11 @@ export type EnqueueReport = (report: Report, serial: string) => Promise<string |
 const NOTIFY_VALUES = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
 
 /** RFC 3461 §4.1: without NOTIFY a failure is reported, and a delay may be. A forged sender gets a bounce only on an operator's command. */
-export function isWanted(kind: ReportKind, header: QueueHeader, recipient: EnvelopeRecipient): boolean {
+export function isReportRequested(
+  kind: ReportKind,
+  header: QueueHeader,
+  recipient: EnvelopeRecipient,
+): boolean {
   if (header.envelope.sender === null || header.kind !== 'mail') return false;
   if (header.forgedSender !== undefined && kind !== 'failed') return false;
   if (recipient.notify === undefined || recipient.notify.length === 0) return kind !== 'relayed';
@@ -69,7 +73,9 @@ export function reportEnqueuer(writer: QueueWriter, hostname: string, originalOf
   return async (report, serial) => {
     const { kind, header } = report;
     const { sender } = header.envelope;
-    const recipients = report.recipients.filter(({ recipient }) => isWanted(kind, header, recipient));
+    const recipients = report.recipients.filter(({ recipient }) =>
+      isReportRequested(kind, header, recipient),
+    );
     if (sender === null || recipients.length === 0) return null;
     // RFC 3461 §4.3: RET applies to failures only.
     const original = await originalOf(header.queueId, kind === 'failed' && header.returnsContent === true);

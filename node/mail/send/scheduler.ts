@@ -81,7 +81,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   const unregistered = new Map<string, number>();
   let ticks = 0;
   let isRegistering = false;
-  const fresh = new IdQueue();
+  const newMessages = new IdQueue();
   /** Retries, which yield to new messages and are admitted in small batches. */
   const due = new IdQueue();
   const settling = new Set<Promise<void>>();
@@ -109,7 +109,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const known = journal.waiting.get(queueId);
     if (known && !known.isCancelled) return; // `tick` starts it when it is due.
     if (!known && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
-    if (!tryStart(queueId, fresh)) fenced.add(queueId);
+    if (!tryStart(queueId, newMessages)) fenced.add(queueId);
   }
 
   /** Returns false if the message may not be sent now. A cancelled one is always opened, because it will not be sent. */
@@ -128,7 +128,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   async function openAll(): Promise<void> {
     for (let n = 1; !stopped; n++) {
-      const queueId = fresh.next() ?? due.next();
+      const queueId = newMessages.next() ?? due.next();
       if (queueId === undefined) break;
       await begin(queueId);
       if (n % OPEN_BATCH_SIZE === 0) await new Promise((resolve) => setImmediate(resolve));
@@ -230,12 +230,12 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   /** Drops the groups whose destination is full. They keep waiting on disk. */
   function withCapacity(attempt: Attempt, groups: Group[]): Group[] {
-    const dialled = forcedRetries.get(attempt.queueId);
+    const resumedDestinations = forcedRetries.get(attempt.queueId);
     forcedRetries.delete(attempt.queueId);
     return groups.filter(({ spec }) => {
       const destination = destinations.at(spec);
-      if (dialled && !dialled.has(spec.key)) destination.tryAgain();
-      dialled?.add(spec.key);
+      if (resumedDestinations && !resumedDestinations.has(spec.key)) destination.tryAgain();
+      resumedDestinations?.add(spec.key);
       if (!destination.isFull) return true;
       attempt.unreachable = { key: spec.key, untilMs: 0 };
       attempt.lastAnswer ||= 'waiting: many messages are queued for the same server';
@@ -295,15 +295,15 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       registerSlowMessages();
       takeDue();
       if (ports.fence.tick() && fenced.size > 0 && !ports.isHalted()) {
-        const again = [...fenced];
+        const unfenced = [...fenced];
         fenced.clear();
-        for (const queueId of again) take(queueId, false);
+        for (const queueId of unfenced) take(queueId, false);
       }
       destinations.pump();
     },
     tryNow(select) {
       /** Resume each destination once, not once per message. */
-      const dialled = new Set<string>();
+      const resumedDestinations = new Set<string>();
       let capacity = DUE_BATCH_SIZE;
       const isOne = typeof select === 'string';
       for (const queueId of isOne ? [select] : journal.waiting.keys()) {
@@ -311,8 +311,8 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
         if (!mail || mail.held || !(isOne || select(mail))) continue;
         makeDue(queueId, mail);
         if (capacity <= 0 || inFlight.has(queueId)) continue;
-        forcedRetries.set(queueId, dialled);
-        if (tryStart(queueId, fresh)) capacity -= 1;
+        forcedRetries.set(queueId, resumedDestinations);
+        if (tryStart(queueId, newMessages)) capacity -= 1;
       }
     },
     register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),

@@ -26,7 +26,7 @@ import type { Connection } from './connections/connection.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import type { StateJournal } from './queue/state-journal.ts';
-import { CANCELLED_TEXTS, type EnqueueReport, isWanted, type ReportKind } from './reports.ts';
+import { CANCELLED_TEXTS, type EnqueueReport, isReportRequested, type ReportKind } from './reports.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
 const FAILED_CHECK = /^5\.7\.2[0-7]$/;
@@ -170,22 +170,23 @@ export function settlement(ports: SettlementPorts): Settlement {
       const deferrals = indices.map(() => FOLLOW_UP_FAILED);
       return answered(attempt, indices, deferrals, connection, more);
     }
-    const [done, doneResults] = withOutcome(indices, results, 'accepted');
+    const [accepted, acceptedResults] = withOutcome(indices, results, 'accepted');
     const [failed, failedResults] = withOutcome(indices, results, 'refused');
-    const [later, laterResults] = withOutcome(indices, results, 'later');
+    const [deferred, deferredResults] = withOutcome(indices, results, 'later');
     const serialOf = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
-    trace(attempt, 'delivered', addresses(attempt, done), doneResults[0]?.text ?? '', connection);
+    trace(attempt, 'delivered', addresses(attempt, accepted), acceptedResults[0]?.text ?? '', connection);
     if (connection && !connection.offer.dsn)
-      await queueReport(attempt, 'relayed', done, doneResults, `r${serialOf(done)}`);
-    recordResults(attempt, done, doneResults);
+      await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${serialOf(accepted)}`);
+    recordResults(attempt, accepted, acceptedResults);
     const { queueId, spoolId, then } = attempt.header;
     // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
-    if (done.length > 0 && !then)
-      progress.notify({ type: 'delivered', spoolId, queueId, to: addresses(attempt, done) });
-    recordResults(attempt, later, laterResults);
+    if (accepted.length > 0 && !then)
+      progress.notify({ type: 'delivered', spoolId, queueId, to: addresses(attempt, accepted) });
+    recordResults(attempt, deferred, deferredResults);
     if (attempt.header.unverifiedSender && failedResults.some(isFilterRejection)) attempt.isFiltered = true;
     if (!mayBounce(attempt)) {
-      for (const [n, index] of failed.entries()) keep(attempt, index, failedResults[n] as DeliveryResult);
+      for (const [n, index] of failed.entries())
+        retainRejected(attempt, index, failedResults[n] as DeliveryResult);
     } else if (
       failed.length > 0 &&
       (await queueReport(attempt, 'failed', failed, failedResults, `f${serialOf(failed)}`))
@@ -194,7 +195,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       recordResults(attempt, failed, failedResults);
     }
     // While other recipients are still in progress, these results must be journaled now.
-    if ((attempt.openJobs > 1 || more) && done.length + failed.length > 0) await checkpoint(attempt);
+    if ((attempt.openJobs > 1 || more) && accepted.length + failed.length > 0) await checkpoint(attempt);
   }
 
   async function ended(attempt: Attempt): Promise<void> {
@@ -202,7 +203,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     for (const item of attempt.cancellations) if (!(await cancel(attempt, item))) postponed.push(item);
     attempt.cancellations = postponed;
     const waiting = waitingOf(attempt);
-    if (waiting.length === 0) return leave(attempt.queueId);
+    if (waiting.length === 0) return removeFromQueue(attempt.queueId);
     // The last deferral may have been for a recipient whom the next server has accepted since.
     const reasons = waiting.flatMap((index) => attempt.recipients[index]?.answer || []);
     if (attempt.isTried && !attempt.unreadable && !reasons.includes(attempt.lastAnswer))
@@ -219,7 +220,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     if (step.over.length > 0 && mayBounce(attempt)) {
       const isAll = step.over.length === waiting.length;
       if ((await giveUp(attempt, step.over, isAll ? 'x' : `x${step.over[0]}`)) && isAll)
-        return leave(attempt.queueId);
+        return removeFromQueue(attempt.queueId);
     }
     const remaining = waitingOf(attempt);
     const results = lastResultsOf(attempt, remaining);
@@ -232,7 +233,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     else attempt.attempts -= 1; // It was only waiting for capacity.
     if (delayNotified && !attempt.delayNotified) {
       const reported = remaining.filter((index) =>
-        isWanted('delayed', attempt.header, recipientAt(attempt, index)),
+        isReportRequested('delayed', attempt.header, recipientAt(attempt, index)),
       );
       trace(attempt, 'delayed', addresses(attempt, reported), '', null);
     }
@@ -292,7 +293,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     const reply = `expired: ${state.lastAnswer}`;
     const fields = { queueId, spoolId, traceId, recipients, attempts, by: 'lifetime' };
     ports.trace({ atMs: now(), event: 'removed', nextHop: '', reply, tls: null, ...fields });
-    await leave(queueId);
+    await removeFromQueue(queueId);
   }
 
   async function giveUp(
@@ -310,7 +311,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     return true;
   }
 
-  async function leave(queueId: string): Promise<void> {
+  async function removeFromQueue(queueId: string): Promise<void> {
     await journal.gone(queueId);
     dropFile(queueId);
     const spoolId = spoolIdIn(queueId);
@@ -323,7 +324,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     });
   }
 
-  return { answered, ended, removed: leave, expired, dropFile };
+  return { answered, ended, removed: removeFromQueue, expired, dropFile };
 }
 
 interface TraceDetails {
@@ -359,7 +360,7 @@ function recordResults(
 }
 
 /** Keeps a rejected recipient queued, in case an operator releases the message. */
-function keep(attempt: Attempt, index: number, result: DeliveryResult): void {
+function retainRejected(attempt: Attempt, index: number, result: DeliveryResult): void {
   recordResult(attempt, index, { ...result, outcome: 'later' });
   attempt.kept.add(index);
 }

@@ -119,7 +119,7 @@ export async function startSending(
   const runLevel = followRunLevel(layout, log);
   const fence = deliveryFence({ path: layout.sendFence, news: progress, nowNs, log });
   const common = { journal, settlement: settle, fence, log };
-  const running = scheduler({
+  const deliveryScheduler = scheduler({
     ...common,
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
     routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(settings.receive)))),
@@ -141,12 +141,12 @@ export async function startSending(
   const runner: CommandRunner = commandRunner({
     ...common,
     folder: layout.queueCommands,
-    scheduler: running,
+    scheduler: deliveryScheduler,
     trace,
     now,
   });
   const tryWebmail = (server?: string): void =>
-    running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
+    deliveryScheduler.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const poller = await startWebmailPoller({
     ...{ layout, now, log, dial: dialHost, onReachable: tryWebmail },
     gateway: settings.node,
@@ -159,22 +159,22 @@ export async function startSending(
     layout.queueReady,
     (name, listed) => {
       const queueId = queueIdOfFile(name);
-      if (queueId !== null) running.take(queueId, listed);
+      if (queueId !== null) deliveryScheduler.take(queueId, listed);
     },
     log,
   );
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
-  const onEtrn = etrnRequestHandler(layout.queueRequests, running, log);
+  const onEtrn = etrnRequestHandler(layout.queueRequests, deliveryScheduler, log);
   const etrnRequests = await watchedFolder(layout.queueRequests, onEtrn, log);
   // Not a background job: an exception here is a bug, and must restart the process.
-  const tick = setInterval(() => running.tick(), TICK_MS);
+  const tick = setInterval(() => deliveryScheduler.tick(), TICK_MS);
   const heartbeat = await heartbeatOf(context);
   log.info({ deferred: journal.waiting.size }, 'sending');
   // Stop every source of work at once, so that no delivery begins while the last ones finish.
   shutdown.add(() => {
     clearInterval(tick);
     for (const source of [ready, commands, etrnRequests, clouds, webmail, runner]) void source.stop();
-    return Promise.all([running.stop(STOP_WITHIN_MS), poller.stop(), heartbeat?.close()]);
+    return Promise.all([deliveryScheduler.stop(STOP_WITHIN_MS), poller.stop(), heartbeat?.close()]);
   });
   return shutdown;
 }

@@ -10,11 +10,11 @@ import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-stat
 import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
 const POLL_MS = 250;
-const KEY = 'webmail/';
+const KEY_PREFIX = 'webmail/';
 
 export interface WebmailRoutes {
   /** Returns a router that tries these routes first. */
-  before(others: RouteOf): RouteOf;
+  before(fallback: RouteOf): RouteOf;
   /** Calls the listener with the current file, if any, and with each later version. */
   follow(listener: (file: WebmailFile) => void): void;
   stop(): void;
@@ -54,8 +54,8 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
   }
 
   return {
-    before: (others) => (address, requireTls, comesBack, header) => {
-      if (!header?.webmail) return others(address, requireTls, comesBack, header);
+    before: (fallback) => (address, requireTls, comesBack, header) => {
+      if (!header?.webmail) return fallback(address, requireTls, comesBack, header);
       const { server } = header.webmail;
       const route = routeFor(server);
       return route ? specOf(route) : unknownServer(server);
@@ -70,11 +70,11 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
 
 /** Whether a message is deferred because this webmail server (by default, any) was unreachable. */
 export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
-  unreachable?.startsWith(`${KEY}${server}`) ?? false;
+  unreachable?.startsWith(`${KEY_PREFIX}${server}`) ?? false;
 
 function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
   return {
-    key: `${KEY}${name}/${fingerprint.slice(0, 12)}`,
+    key: `${KEY_PREFIX}${name}/${fingerprint.slice(0, 12)}`,
     target: { kind: 'host', host },
     port,
     tls: 'verified',
@@ -85,7 +85,7 @@ function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): Dest
 }
 
 const unknownServer = (server: string): DestinationSpec => ({
-  key: `${KEY}${server}`,
+  key: `${KEY_PREFIX}${server}`,
   target: { kind: 'host', host: server },
   port: 0,
   notKnown: `the webmail server ${server} is not known here`,

@@ -52,7 +52,8 @@ export interface DialOptions {
 
 export type LookUp = (host: string) => Promise<string[]>;
 
-const system: LookUp = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
+const systemLookup: LookUp = async (host) =>
+  (await lookup(host, { all: true })).map(({ address }) => address);
 
 const addressesOf = hostAddresses();
 
@@ -149,7 +150,7 @@ export const ownAddresses = (): string[] =>
  * therefore share one lookup, and fall back to the previous result after a few seconds. Without one, it rejects with
  * `EAI_AGAIN`.
  */
-export function hostAddresses(resolveHost: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
+export function hostAddresses(resolveHost: LookUp = systemLookup, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
   const pending = new Map<string, Promise<string[]>>();
   const last = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
 

@@ -8,7 +8,7 @@ const LF = 0x0a;
 const DOT = 0x2e;
 
 /** A bare CR or LF, or a line that begins with a dot. */
-const TO_CHANGE = /\r(?!\n)|(?<!\r)\n|\n\./;
+const NEEDS_ENCODING = /\r(?!\n)|(?<!\r)\n|\n\./;
 
 export interface ContentEncoder {
   take(piece: Uint8Array): Buffer;
@@ -22,7 +22,11 @@ export function dotStuffing(): ContentEncoder {
   function take(piece: Uint8Array): Buffer {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
     // The fast path for nearly all messages, which is ten times faster.
-    if (last !== CR && !(last === LF && octets[0] === DOT) && !TO_CHANGE.test(octets.toString('latin1'))) {
+    if (
+      last !== CR &&
+      !(last === LF && octets[0] === DOT) &&
+      !NEEDS_ENCODING.test(octets.toString('latin1'))
+    ) {
       last = octets.at(-1) ?? last;
       return octets;
     }
@@ -30,12 +34,12 @@ export function dotStuffing(): ContentEncoder {
     let from = 0;
     for (let at = 0; at < octets.length; at++) {
       const octet = octets[at] as number;
-      let between = '';
-      if (last === CR && octet !== LF) between = octet === DOT ? '\n.' : '\n';
-      else if (octet === LF && last !== CR) between = '\r';
-      else if (octet === DOT && last === LF) between = '.';
-      if (between !== '') {
-        parts.push(octets.subarray(from, at), Buffer.from(between));
+      let inserted = '';
+      if (last === CR && octet !== LF) inserted = octet === DOT ? '\n.' : '\n';
+      else if (octet === LF && last !== CR) inserted = '\r';
+      else if (octet === DOT && last === LF) inserted = '.';
+      if (inserted !== '') {
+        parts.push(octets.subarray(from, at), Buffer.from(inserted));
         from = at;
       }
       last = octet;

@@ -6,7 +6,7 @@ import { resolveMx } from 'node:dns/promises';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Dialled, dialHost, type Source } from './dial-host.ts';
-import { commandLimits, openSession, TLS_WANTED } from './session.ts';
+import { commandLimits, openSession, TLS_MODE_BY_LEVEL } from './session.ts';
 import { tlsLevels } from './tls/tls-requirement.ts';
 
 export interface ProbeSession {
@@ -31,7 +31,7 @@ export async function openProbeSession(
     hostname: dialled.hostname,
     port: dialled.port,
     ownName: hostname,
-    tls: TLS_WANTED[spec.tls],
+    tls: TLS_MODE_BY_LEVEL[spec.tls],
     tlsOptions: tlsLevels(send.tlsCaFile ?? null)(spec.tls),
     limits: commandLimits(timeoutMs),
   });

@@ -22,7 +22,7 @@ export interface EsmtpParameters {
 }
 
 /** Maps a route's TLS level to the session option. */
-export const TLS_WANTED = {
+export const TLS_MODE_BY_LEVEL = {
   none: 'never',
   opportunistic: 'offered',
   mandatory: 'demanded',
@@ -55,14 +55,14 @@ export interface SmtpSession {
   logIn(credentials: Credentials): Promise<void>;
 }
 
-const PORT_IN_TLS = 465; // Implicit TLS, whatever the route says (RFC 8314 §3.3).
+const IMPLICIT_TLS_PORT = 465; // Implicit TLS, whatever the route says (RFC 8314 §3.3).
 
 type Extensions = ReadonlyMap<string, string>;
 
 export async function openSession(options: SessionOptions): Promise<SmtpSession> {
   const { limits, tls } = options;
   try {
-    if (options.port === PORT_IN_TLS) {
+    if (options.port === IMPLICIT_TLS_PORT) {
       const secured = wireOver(await handshake(options));
       expectSuccess(await secured.replies.next(limits.replyMs));
       return sessionOver(secured, await hello(secured, options), limits);
@@ -167,20 +167,20 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
       fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${(error as Error).message}`));
       return;
     }
-    const done = secured;
+    const tlsSocket = secured;
     const onClose = (): void =>
       fail(new SessionError('tls', `${HANDSHAKE_FAILED}: connection closed during the handshake`));
-    done.on('error', (error: NodeJS.ErrnoException) => {
+    tlsSocket.on('error', (error: NodeJS.ErrnoException) => {
       const { code = '', message } = error;
       if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
       else fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${message}`, null, code));
     });
-    done.once('close', onClose);
-    done.once('secureConnect', () => {
+    tlsSocket.once('close', onClose);
+    tlsSocket.once('secureConnect', () => {
       clearTimeout(timer);
-      done.off('close', onClose);
-      const rejection = refusalOf?.(done) ?? null;
-      if (rejection === null) resolve(done);
+      tlsSocket.off('close', onClose);
+      const rejection = refusalOf?.(tlsSocket) ?? null;
+      if (rejection === null) resolve(tlsSocket);
       else fail(rejection);
     });
   });

@@ -227,10 +227,10 @@ function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: 
       replies.wake = null;
       reject(new SessionError('timeout', 'the next hop stopped reading the message'));
     }, timeoutMs);
-    const end = (taken: boolean): void => {
+    const end = (isWritten: boolean): void => {
       clearTimeout(timer);
       replies.wake = null;
-      resolve(taken);
+      resolve(isWritten);
     };
     replies.wake = () => end(false);
     socket.write(block, (error) => end(!error));

@@ -78,7 +78,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   function stateOf(settings: DirectorySettings): DirectoryState {
     const known = states.get(settings);
     if (known) return known;
-    const ask = inBatches(BATCH_SIZE_MAX, (people) => read(settings, result, people));
+    const ask = inBatches(BATCH_SIZE_MAX, (addresses) => read(settings, result, addresses));
     const result: DirectoryState = { answers: boundedCache(ENTRIES_MAX), silence: null, server: null, ask };
     states.set(settings, result);
     return result;
@@ -113,18 +113,18 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     const { settings } = directory;
     const state = stateOf(settings);
     const answer = state.answers.get(address);
-    const listed = listedUntil(directory, address);
+    const listedUntilMs = listedUntil(directory, address);
     const isDown = isUnavailable(state);
     const ttlMs = lookup.answerMinutes * 60_000;
     const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * 3_600_000) : ttlMs;
-    const isValid = nowMs() - Math.max(answer?.atMs ?? 0, listed ?? 0) < validMs;
+    const isValid = nowMs() - Math.max(answer?.atMs ?? 0, listedUntilMs ?? 0) < validMs;
     const unknown = {
       addresses: [address],
       because: isDown ? ('silent' as const) : ('not-asked' as const),
       directory: settings.name,
       otherwise: lookup.otherwise,
       waitMs: lookup.waitMinutes * 60_000,
-      ...(listed !== null && { isOld: true as const }),
+      ...(listedUntilMs !== null && { isOld: true as const }),
     };
     return {
       directory: settings.name,
@@ -137,12 +137,14 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   async function read(
     settings: DirectorySettings,
     state: DirectoryState,
-    people: readonly string[],
+    addresses: readonly string[],
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
     const ttlMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
-    const open = people.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs);
-    if (open.length === 0 || isUnavailable(state)) return;
+    const staleAddresses = addresses.filter(
+      (item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs,
+    );
+    if (staleAddresses.length === 0 || isUnavailable(state)) return;
     let reason = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
@@ -150,7 +152,12 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
           ...settings.user,
           password: await openSecret(keys, settings.user.password),
         };
-        const found = await lookUpUsers(fetch, { ...settings, server, user }, open, SERVER_TIMEOUT_MS);
+        const found = await lookUpUsers(
+          fetch,
+          { ...settings, server, user },
+          staleAddresses,
+          SERVER_TIMEOUT_MS,
+        );
         for (const [address, person] of found) state.answers.set(address, { atMs: nowMs(), person });
         Object.assign(state, { silence: null, server });
         return;

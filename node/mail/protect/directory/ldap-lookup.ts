@@ -75,7 +75,7 @@ export async function lookUpUsers(
     return entriesIn(await searchBelow(base, filter, attributes));
   };
   const addressKeys = new Set(addresses.map(addressKey));
-  const names = [...addressKeys]
+  const addressFilters = [...addressKeys]
     .map(escapeFilterValue)
     .flatMap((address) => [
       `(mail=${address})`,
@@ -84,8 +84,12 @@ export async function lookUpUsers(
     ]);
   const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
   const requestedAttributes = [...ATTRIBUTES, ...server.columns];
-  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, requestedAttributes);
-  const entries = await withPrimaryGroups(entriesIn(people), async (filter, attributes) => ({
+  const userResult = await searchBelow(
+    base,
+    `(&${userFilter}(|${addressFilters.join('')}))`,
+    requestedAttributes,
+  );
+  const entries = await withPrimaryGroups(entriesIn(userResult), async (filter, attributes) => ({
     kind: 'ok',
     entries: await searchGroups(filter, attributes),
   }));
@@ -122,11 +126,11 @@ function addressesOf(entry: DirectoryEntry): readonly string[] {
 
 function attributesOf(entry: DirectoryEntry, columns: readonly string[]): PersonFacts['attributes'] {
   const found = new Map<string, string[]>();
-  for (const title of Object.keys(entry.attributes)) {
-    const column = columns.find((item) => item.toLowerCase() === title);
-    if (column === undefined && standardAttribute(title) === null) continue;
-    const name = attributeName(column ?? title);
-    const values = textsOf(entry, title).flatMap(valuesIn);
+  for (const ldapName of Object.keys(entry.attributes)) {
+    const column = columns.find((item) => item.toLowerCase() === ldapName);
+    if (column === undefined && standardAttribute(ldapName) === null) continue;
+    const name = attributeName(column ?? ldapName);
+    const values = textsOf(entry, ldapName).flatMap(valuesIn);
     if (values.length > 0) found.set(name, [...new Set([...(found.get(name) ?? []), ...values])]);
   }
   return Object.fromEntries(found);
@@ -139,8 +143,8 @@ async function groupsOf(
 ): Promise<string[]> {
   const isGroup = textsOf(entry, 'objectClass').some((name) => GROUP_CLASSES.includes(name.toLowerCase()));
   const seen = new Map<string, string>();
-  const addUnseen = (names: readonly string[]): string[] => {
-    const fresh = names.filter((name) => !seen.has(entryKey(name)));
+  const addUnseen = (addressFilters: readonly string[]): string[] => {
+    const fresh = addressFilters.filter((name) => !seen.has(entryKey(name)));
     for (const name of fresh) seen.set(entryKey(name), name);
     return fresh;
   };
@@ -152,8 +156,8 @@ async function groupsOf(
     for (let at = 0; at < currentLevel.length; at += NAMES_MAX) {
       const members = currentLevel.slice(at, at + NAMES_MAX).map(escapeFilterValue);
       const queries = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
-      const more = level === 0 && at === 0 ? accounts : [];
-      const groups = await search(`(&${GROUPS}(|${[...queries, ...more].join('')}))`, ['cn']);
+      const uidFilters = level === 0 && at === 0 ? accounts : [];
+      const groups = await search(`(&${GROUPS}(|${[...queries, ...uidFilters].join('')}))`, ['cn']);
       parentGroups.push(...groups.map(({ dn }) => oneLine(dn)));
     }
     currentLevel = addUnseen(parentGroups);

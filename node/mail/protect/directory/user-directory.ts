@@ -26,9 +26,9 @@ export function senderPerson(
   isOurs: boolean,
 ): PersonFacts {
   // An external sender can forge one of our addresses, so it gets none of that user's groups.
-  const proven = zone === 'outside' && isOurs ? null : sender;
-  const both = new Set([proven, address].filter((item) => item !== null));
-  const [first = UNLISTED, second] = [...both].map((item) => directory.about(item));
+  const trustedSender = zone === 'outside' && isOurs ? null : sender;
+  const addresses = new Set([trustedSender, address].filter((item) => item !== null));
+  const [first = UNLISTED, second] = [...addresses].map((item) => directory.about(item));
   return second ? mergeFacts(first, second) : first;
 }
 

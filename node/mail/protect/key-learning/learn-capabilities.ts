@@ -23,9 +23,17 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
 type LearnCommand = Extract<PartnerCommand, { type: 'LearnCapabilities' }>;
 
 /** The caller must have verified that the signature is valid and that the signer is the sender. */
-export type Learn = (announced: SignerAnnouncement) => void;
+export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
 
-export function capabilityLearner({ models, feed, ledger, outbox, node, log, nowMs }: LearnPorts): Learn {
+export function capabilityLearner({
+  models,
+  feed,
+  ledger,
+  outbox,
+  node,
+  log,
+  nowMs,
+}: LearnPorts): AnnouncementHandler {
   const inFlight = new Set<string>();
   /** The announcements in the outbox, by address. Later messages will repeat them. */
   const pending = new Map<string, string>();
@@ -34,7 +42,7 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
     const meta = nodeMeta(node, randomUUID(), 'announced in a signed message', command.at);
     const result = await outbox.record({ of: 'partner', command, meta });
     const key = addressKey(command.address);
-    if (result === 'waits') pending.set(key, announcedIn(command));
+    if (result === 'waits') pending.set(key, announcementKey(command));
     if (result !== 'recorded') return;
     pending.delete(key);
     await catchUp({ ledger, feed });
@@ -62,7 +70,7 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
       pending.delete(key); // It has been recorded in the meantime.
       return;
     }
-    if (pending.get(key) === announcedIn(command)) return;
+    if (pending.get(key) === announcementKey(command)) return;
     inFlight.add(key);
     record(command)
       .catch((error: Error) =>
@@ -72,5 +80,5 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
   };
 }
 
-const announcedIn = ({ capabilities, certificate }: LearnCommand): string =>
+const announcementKey = ({ capabilities, certificate }: LearnCommand): string =>
   JSON.stringify([capabilities, certificate]);

@@ -17,7 +17,7 @@ import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { Learn } from './learn-capabilities.ts';
+import type { AnnouncementHandler } from './learn-capabilities.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 
 interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
@@ -27,7 +27,7 @@ interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 
   readonly pendingImports: PendingKeys;
 }
 
-export function certificateImporter(ports: ImportPorts): Learn {
+export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
   const { models, validator, pendingImports, node, nowMs, log } = ports;
 
   async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {

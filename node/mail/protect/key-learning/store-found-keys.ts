@@ -37,8 +37,8 @@ export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Pr
   const inFlight = new Map<string, Promise<void>>();
   return (found) => {
     const key = addressKey(found.address);
-    const before = inFlight.get(key) ?? Promise.resolve();
-    const pending = before.catch(() => {}).then(() => store(ports, found));
+    const previousImport = inFlight.get(key) ?? Promise.resolve();
+    const pending = previousImport.catch(() => {}).then(() => store(ports, found));
     inFlight.set(key, pending);
     return pending.finally(() => {
       if (inFlight.get(key) === pending) inFlight.delete(key);
@@ -79,13 +79,13 @@ async function storeCertificate(
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
   const { path, problem, isIssuerUnavailable } = await validator.pathToEncrypt(der, certificates);
   // Revocation is checked again for each message, which is deferred while the status is unknown.
-  const isGood = path !== null && (problem === null || problem === 'revocation-unknown');
+  const hasValidPath = path !== null && (problem === null || problem === 'revocation-unknown');
   // A trusted source makes up for a missing path, but only for this one address and never against an explicit trust
   // decision.
   const isVouchedFor = source.vouches && problem === 'not-trusted' && facts.addresses.length === 1;
   // While its CA cannot be reached it is kept without a path: messages wait, and each attempt validates it again.
-  if (!isGood && !isVouchedFor && !isIssuerUnavailable) return;
-  const toImport = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
+  if (!hasValidPath && !isVouchedFor && !isIssuerUnavailable) return;
+  const toImport = hasValidPath && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf is imported last, so that it never lacks its path.
   for (const certificate of toImport.filter(isNew).reverse()) {

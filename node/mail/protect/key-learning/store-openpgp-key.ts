@@ -61,8 +61,8 @@ export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
   ): string | null {
     if (revoked) return null;
     if (status === 'untrusted') return 'the key is awaiting review';
-    const before = updatedAtMs.get(fingerprint) ?? Number.NEGATIVE_INFINITY;
-    return at - before < UPDATE_MS ? 'the key was already updated today' : null;
+    const lastUpdateMs = updatedAtMs.get(fingerprint) ?? Number.NEGATIVE_INFINITY;
+    return at - lastUpdateMs < UPDATE_MS ? 'the key was already updated today' : null;
   }
 
   return (sent) => {

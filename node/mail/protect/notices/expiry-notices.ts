@@ -26,7 +26,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { type InternalNotice, sendInternalNotice } from './system-mail.ts';
 
 const POLL_MS = 3_600_000;
-const PARTNER_MS = 14 * 86_400_000; // Enough time to request a new one. An active correspondent has sent it by then.
+const PARTNER_WARNING_MS = 14 * 86_400_000; // Enough time to request a new one. An active correspondent has sent it by then.
 const LISTED_MAX = 200; // The admin UI has the full list.
 
 interface NoticePorts extends ExpiryDeps {
@@ -51,7 +51,9 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const nowMs = ports.nowMs();
   const to = postmasterOf(ports);
   if (to === null) return;
-  const rows = listExpiries(ports, nowMs, nowMs + PARTNER_MS).filter(({ endsAtMs }) => endsAtMs > nowMs);
+  const rows = listExpiries(ports, nowMs, nowMs + PARTNER_WARNING_MS).filter(
+    ({ endsAtMs }) => endsAtMs > nowMs,
+  );
   const local = needingAction(rows, nowMs);
   const partners = rows.filter(({ what }) => what.startsWith('partner-'));
   const items = [...local, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
@@ -60,9 +62,9 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
   const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
   if (recorded.length === 0) return;
-  const fresh = new Set(recorded.map(({ thing }) => thing));
-  const isFresh = (row: ExpiryRow): boolean => fresh.has(nameOf(row));
-  await send(ports, to, local.filter(isFresh), partners.filter(isFresh));
+  const newlyRecorded = new Set(recorded.map(({ thing }) => thing));
+  const isNewlyRecorded = (row: ExpiryRow): boolean => newlyRecorded.has(nameOf(row));
+  await send(ports, to, local.filter(isNewlyRecorded), partners.filter(isNewlyRecorded));
 }
 
 async function send(
@@ -72,7 +74,7 @@ async function send(
   partners: readonly ExpiryRow[],
 ): Promise<void> {
   const t = noticeTexts(languageOf(ports.models, to));
-  const part = (title: string, rows: readonly ExpiryRow[]): string[] => {
+  const section = (title: string, rows: readonly ExpiryRow[]): string[] => {
     const lines = rows
       .slice(0, LISTED_MAX)
       .map(({ name, endsAtMs }) => `${new Date(endsAtMs).toISOString().slice(0, 10)}  ${name}`);
@@ -82,8 +84,8 @@ async function send(
     to,
     subject: t('expiryReport.subject', { count: local.length + partners.length }),
     lines: [
-      ...part(t('expiryReport.own'), local),
-      ...part(t('expiryReport.partners'), partners),
+      ...section(t('expiryReport.own'), local),
+      ...section(t('expiryReport.partners'), partners),
       t('expiryReport.action'),
     ],
   });

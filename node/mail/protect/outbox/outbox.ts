@@ -62,20 +62,20 @@ export interface Outbox {
 
 export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbox {
   const file = new SyncedLines(layout.spoolOutbox);
-  const waiting: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
+  const buffered: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
   let writeChain: Promise<unknown> = Promise.resolve();
-  onCount(waiting.length);
+  onCount(buffered.length);
 
-  const holds = (requestId: string): boolean => waiting.some(({ meta }) => meta.requestId === requestId);
+  const holds = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
 
   /** Serialised with `flush`, which rewrites the file. */
   function enqueue(fact: Fact): Promise<'waits' | 'full'> {
     const added = writeChain.then(async () => {
       if (holds(fact.meta.requestId)) return 'waits' as const;
-      if (waiting.length >= FACTS_MAX) return 'full' as const;
+      if (buffered.length >= FACTS_MAX) return 'full' as const;
       await file.append(fact);
-      waiting.push(fact);
-      onCount(waiting.length);
+      buffered.push(fact);
+      onCount(buffered.length);
       return 'waits' as const;
     });
     writeChain = added.catch(() => {});
@@ -83,11 +83,11 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
   }
 
   async function flush(): Promise<void> {
-    if (waiting.length === 0 || !(await ledger.status()).writable) return;
-    const before = waiting.length;
+    if (buffered.length === 0 || !(await ledger.status()).writable) return;
+    const before = buffered.length;
     let done = 0;
     try {
-      for (const fact of waiting.slice()) {
+      for (const fact of buffered.slice()) {
         await recordFact(ledger, fact);
         done += 1;
       }
@@ -96,9 +96,9 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     }
     if (done === 0) return;
     const rewritten = writeChain.then(async () => {
-      waiting.splice(0, done);
-      await file.rewrite(waiting);
-      onCount(waiting.length);
+      buffered.splice(0, done);
+      await file.rewrite(buffered);
+      onCount(buffered.length);
     });
     writeChain = rewritten.catch(() => {});
     await rewritten;
@@ -110,7 +110,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
   return {
     holds,
     async record(fact) {
-      if (waiting.length > 0) return enqueue(fact);
+      if (buffered.length > 0) return enqueue(fact);
       try {
         await recordFact(ledger, fact);
         return 'recorded';
@@ -136,7 +136,7 @@ const meta = z.object({ requestId: z.string(), actor: z.string(), reason: z.stri
 /** The two addresses, as in the stream name. */
 const pair = z.object({ sender: z.string(), recipient: z.string() });
 /** Only this program writes the file, so checking the command type is enough. */
-const typed = <Command extends { readonly type: string }>(type: Command['type']) =>
+const commandOfType = <Command extends { readonly type: string }>(type: Command['type']) =>
   z.custom<Command>((value) => (value as Command | null)?.type === type);
 
 /**
@@ -153,15 +153,33 @@ const factSchema = z.discriminatedUnion('of', [
     ),
     meta,
   }),
-  z.object({ of: z.literal('certificate'), command: typed<ImportCertificate>('ImportCertificate'), meta }),
-  z.object({ of: z.literal('partner-key'), command: typed<ImportPartnerKey>('ImportPartnerKey'), meta }),
-  z.object({ of: z.literal('pdf-reply'), pair, command: typed<PdfReplyCommand>('RecordPdfReply'), meta }),
-  z.object({ of: z.literal('pdf-pair'), pair, command: typed<HandOver>('RecordPdfHandOver'), meta }),
-  z.object({ of: z.literal('pdf-session'), pair, command: typed<EndPdfSession>('EndPdfSession'), meta }),
+  z.object({
+    of: z.literal('certificate'),
+    command: commandOfType<ImportCertificate>('ImportCertificate'),
+    meta,
+  }),
+  z.object({
+    of: z.literal('partner-key'),
+    command: commandOfType<ImportPartnerKey>('ImportPartnerKey'),
+    meta,
+  }),
+  z.object({
+    of: z.literal('pdf-reply'),
+    pair,
+    command: commandOfType<PdfReplyCommand>('RecordPdfReply'),
+    meta,
+  }),
+  z.object({ of: z.literal('pdf-pair'), pair, command: commandOfType<HandOver>('RecordPdfHandOver'), meta }),
+  z.object({
+    of: z.literal('pdf-session'),
+    pair,
+    command: commandOfType<EndPdfSession>('EndPdfSession'),
+    meta,
+  }),
   z.object({
     of: z.literal('webmail-account'),
     address: z.string(),
-    command: typed<WebmailHandOver>('RecordWebmailHandOver'),
+    command: commandOfType<WebmailHandOver>('RecordWebmailHandOver'),
     meta,
   }),
 ]);

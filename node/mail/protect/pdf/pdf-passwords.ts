@@ -58,7 +58,7 @@ export function pdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler 
       const { policy } = models.pdf;
       const domain = request.sender.slice(request.sender.lastIndexOf('@') + 1).toLowerCase();
       const template = models.pdf.templateOf(domain, models.people.organisationOf(`@${domain}`));
-      const reply = policy.portalUrl === null ? null : await replyTo(keys, policy, pair, request);
+      const reply = policy.portalUrl === null ? null : await replyLinkFor(keys, policy, pair, request);
       const { version, origin, spoolId } = found.password;
       const stream = pdfPairStream(pair.sender, pair.recipient);
       const isNew = spoolId === request.spoolId;
@@ -123,10 +123,10 @@ async function applyCommands(
   if (commands.password === null || !policy.senderMayState) return null;
   const meta = metaOf(ports, 'stated by the sender', pair, spoolId);
   const senderPassword = { password: commands.password, origin: 'stated', spoolId } as const;
-  const set = await setPassword(ports, policy, pair, senderPassword, meta);
+  const result = await setPassword(ports, policy, pair, senderPassword, meta);
   await catchUp(ports);
-  if (set.kind === 'done') return null;
-  const { refusal } = set;
+  if (result.kind === 'done') return null;
+  const { refusal } = result;
   if (isPasswordProblem(refusal)) return refusal;
   throw new Error(`the password in the subject was rejected: ${refusal}`);
 }
@@ -140,7 +140,7 @@ const PROBLEMS: readonly string[] = [
 ] satisfies PasswordProblem[];
 export const isPasswordProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
 
-type Found =
+type PasswordLookup =
   | { readonly password: PdfPassword }
   | {
       readonly waits: {
@@ -155,7 +155,7 @@ async function findPassword(
   ports: PdfPasswordPorts,
   pair: PairName,
   request: PdfPasswordRequest,
-): Promise<Found> {
+): Promise<PasswordLookup> {
   const { models } = ports;
   const known = currentPassword(models.pdf.pair(pair.sender, pair.recipient), ports.nowMs());
   if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, request);
@@ -220,7 +220,7 @@ async function invite(
   ports: PdfPasswordPorts,
   pair: PairName,
   { spoolId, sender, messageId }: PdfPasswordRequest,
-): Promise<Found> {
+): Promise<PasswordLookup> {
   const { policy } = ports.models.pdf;
   const at = ports.nowMs();
   const expiresAt = at + policy.registration.expiresAfterDays * DAY_MS;
@@ -231,12 +231,12 @@ async function invite(
   await catchUp(ports);
   const invitation = result.kind === 'done' ? result.state : null;
   if (invitation?.status !== 'open') throw new Error('the invitation is not open');
-  const link = invitation.spoolId === spoolId ? await invitationAddress(ports, invitation) : null;
+  const link = invitation.spoolId === spoolId ? await invitationUrl(ports, invitation) : null;
   const { expiresAt: untilMs } = invitation;
   return { waits: { kind: 'waits', why: 'registration', untilMs, invitationLink: link } };
 }
 
-export async function invitationAddress(
+export async function invitationUrl(
   { models, keys }: Pick<PdfPasswordPorts, 'models' | 'keys'>,
   invitation: Exclude<PdfInvitation, { status: 'absent' }>,
 ): Promise<string | null> {
@@ -268,7 +268,7 @@ function onlineFor(
   return { servers, url, untilMs: replyUntilMs ?? receivedAtMs + keepDays * DAY_MS };
 }
 
-async function replyTo(
+async function replyLinkFor(
   keys: PdfPasswordPorts['keys'],
   policy: ReadModels['pdf']['policy'],
   pair: PairName,

@@ -28,7 +28,7 @@ import {
   systemMailWriter,
   type WriteSystemMail,
 } from '../notices/system-mail.ts';
-import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
+import { invitationUrl, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
 
 export interface MailingPorts extends PdfPasswordPorts, Pick<ProtectContext, 'layout' | 'hostname'> {
   readonly finish: FinishSystemMail;
@@ -71,7 +71,7 @@ async function remind(
   const { remindAfterDays } = ports.models.pdf.policy.registration;
   const afterDays = remindAfterDays.toSorted((a, b) => a - b)[reminders];
   if (afterDays === undefined || ports.nowMs() < since + afterDays * DAY_MS) return;
-  const link = await invitationAddress(ports, invitation);
+  const link = await invitationUrl(ports, invitation);
   if (link === null) return;
   const number = reminders + 1;
   const stream = pdfInvitationStream(sender, recipient);

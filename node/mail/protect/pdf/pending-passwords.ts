@@ -115,22 +115,22 @@ type WaitingMessage = HeldMail & { readonly pdfWait: PdfWait };
 
 /** Lists the held messages that wait for a PDF password. Each sidecar is read only once. */
 function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
-  const known = new Map<string, HeldMail | null>();
+  const sidecars = new Map<string, HeldMail | null>();
   return async () => {
     if (!existsSync(layout.spoolHold)) return [];
     const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
     const currentFiles = new Set(names);
-    for (const name of known.keys()) if (!currentFiles.has(name)) known.delete(name);
-    const waits: WaitingMessage[] = [];
+    for (const name of sidecars.keys()) if (!currentFiles.has(name)) sidecars.delete(name);
+    const waiting: WaitingMessage[] = [];
     for (const name of names.sort()) {
-      const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
+      const held = sidecars.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
       if (held === undefined) continue;
-      known.set(name, held);
+      sidecars.set(name, held);
       if (held?.pdfWait && existsSync(heldFileOf(layout, held.holdId))) {
-        waits.push({ ...held, pdfWait: held.pdfWait });
+        waiting.push({ ...held, pdfWait: held.pdfWait });
       }
     }
-    return waits;
+    return waiting;
   };
 }
 

@@ -46,13 +46,13 @@ import { bounceMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { holdMail } from './enqueue/quarantine.ts';
 import { parseMail } from './parse/parse.ts';
-import { openRecipients } from './plan/adopted-message.ts';
+import { remainingRecipients } from './plan/adopted-message.ts';
 import { planDelivery } from './plan/plan.ts';
 import { protectMail } from './protect/protect.ts';
 import { rewriteMail, subjectCommands } from './rewrite/rewrite.ts';
 import { spoolKeyCache } from './spool-key-cache.ts';
 
-const NOTHING: ReadonlySet<string> = new Set();
+const NONE_SENT: ReadonlySet<string> = new Set();
 
 /** The pipeline's result for one message. */
 export interface PipelineResult {
@@ -65,7 +65,7 @@ export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
 
 export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
   const keys = keysClient(settings.layout);
-  const openBox = spoolKeyCache(keys);
+  const decryptFileKey = spoolKeyCache(keys);
   const pdfKeys = pdfKeysClient(settings.layout);
   const authentication = mailAuthentication({
     signing: cachedSigning((version) => callMain('mailSigning', { version })),
@@ -80,14 +80,14 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
 
   return async (job) => {
     queue ??= signingQueue(queueWriter(settings.layout), authentication);
-    const done = readPriorProgress(settings.layout, job.spoolId);
-    const left = done?.left ?? NOTHING;
+    const priorProgress = readPriorProgress(settings.layout, job.spoolId);
+    const left = priorProgress?.left ?? NONE_SENT;
     const ports: PipelinePorts = { settings, callMain, keys, pdfKeys, makePdf, queue, left };
-    const file = await openSealedFile<SpoolHeader>(job.path, openBox);
+    const file = await openSealedFile<SpoolHeader>(job.path, decryptFileKey);
     try {
       const { octets } = file;
-      const { open: header, bounced } = done
-        ? openRecipients(file.header, done)
+      const { open: header, bounced } = priorProgress
+        ? remainingRecipients(file.header, priorProgress)
         : { open: file.header, bounced: null };
       const { zone } = header.session;
       const bounce = bounced && (await bounceMail({ header: bounced, octets }, { text: '' }, ports));
@@ -124,20 +124,21 @@ async function runStages(
   if (parsed.kind === 'failed')
     return quarantineUnparsed(received, `${parsed.name}: ${parsed.detail}`, ports, timer);
 
-  const known = await classifyWithKeys(parsed.mail, requestFacts, ports);
-  const { facts, policy } = known;
-  const passedThrough = received.header.session.cloud && (await passUnchanged(known.mail, facts, ports));
+  const policyContext = await classifyWithKeys(parsed.mail, requestFacts, ports);
+  const { facts, policy } = policyContext;
+  const passedThrough =
+    received.header.session.cloud && (await passUnchanged(policyContext.mail, facts, ports));
   if (passedThrough) return { report: passedThrough, record: null };
-  const classified = withAuthentication(known.mail, await check(received), ports);
+  const classified = withAuthentication(policyContext.mail, await check(received), ports);
   timer.mark('classify');
 
-  const decrypted = await decryptMail(classified, known, ports);
+  const decrypted = await decryptMail(classified, policyContext, ports);
   timer.mark('open');
 
-  const { mail: planned, notices, record } = await planDelivery(decrypted, known, ports);
+  const { mail: planned, notices, record } = await planDelivery(decrypted, policyContext, ports);
   timer.mark('plan');
 
-  const rewritten = await rewriteMail(planned, known, ports);
+  const rewritten = await rewriteMail(planned, policyContext, ports);
   timer.mark('stamp');
 
   const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
@@ -147,7 +148,7 @@ async function runStages(
   const queued = await enqueueMail(withNotices, isRetry, ports);
   timer.mark('relay');
 
-  return { report: buildReport(decrypted, known, queued, timer), record };
+  return { report: buildReport(decrypted, policyContext, queued, timer), record };
 }
 
 function buildReport(

@@ -32,8 +32,8 @@ export function spoolKeyCache(
 
   return async (sealedKey) => {
     for (;;) {
-      const known = secrets.get(ephemeralOf(sealedKey));
-      const secret = await (known ? known.catch(ignoreMalformed) : requestSecret(sealedKey));
+      const cached = secrets.get(ephemeralOf(sealedKey));
+      const secret = await (cached ? cached.catch(ignoreMalformed) : requestSecret(sealedKey));
       if (secret) return openWithSecret(secret, sealedKey);
     }
   };

@@ -71,8 +71,8 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       messageKey: messageKeyOf(created),
     }) as const;
 
-  const brandingOf = (writer: string, language: Language): Branding =>
-    brandingOfDomain(models, writer.slice(writer.lastIndexOf('@') + 1), language);
+  const brandingOf = (sender: string, language: Language): Branding =>
+    brandingOfDomain(models, sender.slice(sender.lastIndexOf('@') + 1), language);
 
   function languageOf(link: { pairSender: string; recipient: string; writer: string }): Language {
     const chosenLanguage = models.pdf.pair(link.pairSender, link.recipient).language;
@@ -94,7 +94,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
   const lockedUntil = (untilMs: number) =>
     ({ kind: 'locked', waitMs: Math.max(1000, untilMs - nowMs()) }) as const;
 
-  async function choose(link: Link, password: string): Promise<PasswordResult> {
+  async function registerPassword(link: Link, password: string): Promise<PasswordResult> {
     const invitation = models.pdf.invitation(link.sender, link.recipient);
     if (invitation.status === 'accepted') return { kind: 'used' };
     const pair = { sender: link.sender, recipient: link.recipient };
@@ -151,28 +151,28 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       const opened = await linkOf('pdf-invitation', token);
       if (!opened) return { kind: 'unknown' };
       if (opened.expired) return { kind: 'expired' };
-      return orUnavailable(() => choose(opened.link, password));
+      return orUnavailable(() => registerPassword(opened.link, password));
     },
 
     view: ({ session: token }) =>
       orUnavailable(async (): Promise<SessionView> => {
-        const found = await session(token);
-        if (!found) return { kind: 'ended' };
-        const { writer, recipient, subject, messageId, sentAtMs, formToken } = found;
-        const language = languageOf(found);
+        const portalSession = await session(token);
+        if (!portalSession) return { kind: 'ended' };
+        const { writer: sender, recipient, subject, messageId, sentAtMs, formToken } = portalSession;
+        const language = languageOf(portalSession);
         return {
           kind: 'valid',
-          session: await sealSession(keys, { ...found, usedAtMs: nowMs() }),
-          messageKey: messageKeyOf(found),
-          name: sessionName(found),
+          session: await sealSession(keys, { ...portalSession, usedAtMs: nowMs() }),
+          messageKey: messageKeyOf(portalSession),
+          name: sessionName(portalSession),
           formToken,
-          sender: writer,
+          sender: sender,
           recipient,
           subject,
           messageId,
           sentAtMs,
           language,
-          branding: brandingOf(writer, language),
+          branding: brandingOf(sender, language),
           charactersMin: models.pdf.policy.chosenCharactersMin,
         };
       }),
@@ -184,34 +184,34 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       }),
 
     async changePassword({ session: token, password }) {
-      const found = await session(token);
-      if (!found) return { kind: 'expired' };
-      const pair = { sender: found.pairSender, recipient: found.recipient };
+      const portalSession = await session(token);
+      if (!portalSession) return { kind: 'expired' };
+      const pair = { sender: portalSession.pairSender, recipient: portalSession.recipient };
       const credentials = { password, origin: 'chosen', spoolId: '' } as const;
       return orUnavailable(async () => {
         const current = currentPassword(await readPair(ledger, pair), nowMs());
-        if (current?.version !== found.password) return { kind: 'elsewhere' };
-        const meta = metaOf(found.recipient, 'changed by the partner');
-        const set = await setPassword({ ledger, keys }, models.pdf.policy, pair, credentials, meta);
-        return set.kind === 'refused' ? refusal(set.refusal) : { kind: 'registered' };
+        if (current?.version !== portalSession.password) return { kind: 'elsewhere' };
+        const meta = metaOf(portalSession.recipient, 'changed by the partner');
+        const result = await setPassword({ ledger, keys }, models.pdf.policy, pair, credentials, meta);
+        return result.kind === 'refused' ? refusal(result.refusal) : { kind: 'registered' };
       });
     },
 
     async setLanguage({ session: token, language }) {
-      const found = await session(token);
-      if (!found) return;
-      const stream = pdfPairStream(found.pairSender, found.recipient);
-      const set = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
+      const portalSession = await session(token);
+      if (!portalSession) return;
+      const stream = pdfPairStream(portalSession.pairSender, portalSession.recipient);
+      const result = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
       // Without a quorum, the language cookie applies in the meantime.
-      await execute(ledger, pdfPairDecider, stream, set, metaOf(found.recipient, 'portal')).catch(
+      await execute(ledger, pdfPairDecider, stream, result, metaOf(portalSession.recipient, 'portal')).catch(
         unlessNoQuorum,
       );
     },
 
     async earlier({ session: token }) {
-      const found = await session(token);
-      if (!found) return [];
-      const stored = await ledger.readStream(pdfRepliesStream(found.writer, found.recipient));
+      const portalSession = await session(token);
+      if (!portalSession) return [];
+      const stored = await ledger.readStream(pdfRepliesStream(portalSession.writer, portalSession.recipient));
       return foldStream(pdfRepliesDecider, stored).map(({ at, attachments, sizeBytes }) => ({
         atMs: at,
         attachments,
@@ -220,9 +220,9 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
     },
 
     async submit({ session: token, ...form }) {
-      const found = await session(token);
-      if (!found) return { kind: 'ended' };
-      return orUnavailable(() => deps.submit(found, form));
+      const portalSession = await session(token);
+      if (!portalSession) return { kind: 'ended' };
+      return orUnavailable(() => deps.submit(portalSession, form));
     },
   };
 }

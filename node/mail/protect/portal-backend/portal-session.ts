@@ -27,20 +27,20 @@ export interface SessionDeps {
   readonly nowMs: () => number;
 }
 
-const requestOf = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
+const signOutRequestId = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
 
 /** Returns null if the session has ended. */
 export async function validSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
   const nowMs = deps.nowMs();
   const session = await openSession(deps.keys, token, nowMs);
-  if (!session || deps.outbox.holds(requestOf(session))) return null;
+  if (!session || deps.outbox.holds(signOutRequestId(session))) return null;
   const { pairSender, recipient, password, sentAtMs, openedAtMs } = session;
-  const [pair, ended] = await Promise.all([
+  const [pair, signOuts] = await Promise.all([
     readPair(deps.ledger, { sender: pairSender, recipient }),
     deps.ledger.readStream(pdfSessionStream(pairSender, recipient)),
   ]);
   const name = sessionName(session);
-  if (foldStream(pdfSessionsDecider, ended).some((one) => one.session === name)) return null;
+  if (foldStream(pdfSessionsDecider, signOuts).some((one) => one.session === name)) return null;
   const opened = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
   return isSessionValid(pair, opened, nowMs) ? session : null;
 }
@@ -53,7 +53,7 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   const at = deps.nowMs();
   const expiresAt = endOfSession(session);
   const command = { type: 'EndPdfSession', session: sessionName(session), expiresAt, at } as const;
-  const requestId = requestOf(session);
+  const requestId = signOutRequestId(session);
   const meta = { requestId, actor: `partner/${recipient}`, reason: 'signed out', atMs: at };
   const pair = { sender: pairSender, recipient };
   await deps.outbox.record({ of: 'pdf-session', pair, command, meta });

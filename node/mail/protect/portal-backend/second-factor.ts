@@ -92,12 +92,12 @@ export async function checkCode(
   if (!pending || meta.atMs - pending.madeAtMs >= CODE_VALID_MINUTES * 60_000) return { kind: 'expired' };
   const { session } = pending;
   const stream = pdfAccessStream(session.pairSender, session.recipient);
-  const before = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
-  if ((before.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
+  const accessState = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
+  if ((accessState.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
   const stepMeta = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${what}` });
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
   const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, stepMeta('attempt'));
-  if (attempted.kind === 'refused') return { kind: 'locked', untilMs: before.lockedUntil };
+  if (attempted.kind === 'refused') return { kind: 'locked', untilMs: accessState.lockedUntil };
   const submittedDigest = digestOf(code.replace(/[\s-]/g, ''), session);
   const expected = Buffer.from(pending.code, 'base64url');
   if (submittedDigest.length !== expected.length || !timingSafeEqual(submittedDigest, expected))

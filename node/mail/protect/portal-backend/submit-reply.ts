@@ -51,12 +51,12 @@ export function submitReply(deps: SubmitDeps): SubmitReply {
     if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal generates.
     const path = join(deps.folder, file);
     const stream = pdfRepliesStream(session.writer, session.recipient);
-    const known = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
+    const earlierReplies = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
     const submission = replyId(session, form);
     const requestId = `portal|${submission}`;
-    const isKnown = known.some((reply) => reply.submission === submission);
+    const isKnown = earlierReplies.some((reply) => reply.submission === submission);
     if (!isKnown && !deps.outbox.holds(requestId)) {
-      const { spoolId, sizeBytes } = await spoolBoth(deps, session, { ...form, submission }, path);
+      const { spoolId, sizeBytes } = await spoolReplyAndCopy(deps, session, { ...form, submission }, path);
       const { attachments } = form;
       const at = deps.nowMs();
       const command = { type: 'RecordPdfReply', submission, spoolId, attachments, sizeBytes, at } as const;
@@ -71,7 +71,7 @@ export function submitReply(deps: SubmitDeps): SubmitReply {
   };
 }
 
-async function spoolBoth(
+async function spoolReplyAndCopy(
   deps: SubmitDeps,
   session: PortalSession,
   { submission, beginsAt }: ReplyForm,
@@ -89,10 +89,10 @@ async function spoolBoth(
       windowOf(upload.octets, 0, beginsAt),
     ]);
     const common = { v: 1, session: facts, messageIdMade: null } as const;
-    const inside = partnerEnvelope(session.recipient, [session.writer]);
+    const replyEnvelope = partnerEnvelope(session.recipient, [session.writer]);
     const copyEnvelope = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
-    const replyHeader = { ...common, spoolId, envelope: inside, sizeBytes };
+    const replyHeader = { ...common, spoolId, envelope: replyEnvelope, sizeBytes };
     const mail = { octets, messageId, from: 'portal' };
     await spoolPartnerMail(deps, { ...mail, header: replyHeader }, deps.secondCopy.whileSpooling(spoolId));
     const copy = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };

@@ -54,29 +54,32 @@ export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 
 }
 
 export function releaseJob(ports: ReleasePorts): Job {
-  let seen: bigint | null = null;
+  let checkedPosition: bigint | null = null;
   let checkedMs = 0;
 
   async function run(): Promise<void> {
     for (const holdId of requestedReleases(ports.layout)) {
-      if (await isReady(ports, holdId)) release(ports, holdId, 'asked for');
+      if (await tryApplyRequest(ports, holdId)) release(ports, holdId, 'asked for');
     }
     const position = ports.position();
-    if (position === seen && ports.nowMs() - checkedMs < RECHECK_MS) return;
+    if (position === checkedPosition && ports.nowMs() - checkedMs < RECHECK_MS) return;
     checkedMs = ports.nowMs();
     let allDone = true;
     for (const { holdId, held } of heldMails(ports.layout)) {
       const why = held ? await releaseReason(ports, held) : 'an earlier release was interrupted';
       if (why !== null && !release(ports, holdId, why)) allDone = false;
     }
-    seen = allDone ? position : null; // Busy messages are retried at the next poll.
+    checkedPosition = allDone ? position : null; // Busy messages are retried at the next poll.
   }
 
   return { name: 'release quarantined messages', intervalMs: POLL_MS, run };
 }
 
 /** Applies the release request. Returns false if that failed, temporarily or permanently. */
-async function isReady({ layout, applyRequest, log }: ReleasePorts, holdId: string): Promise<boolean> {
+async function tryApplyRequest(
+  { layout, applyRequest, log }: ReleasePorts,
+  holdId: string,
+): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
   const isBeingBounced = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
   if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
@@ -125,18 +128,18 @@ export const availableMethods =
     { webmail }: Pick<ReadModels, 'webmail'>,
     handle: (request: string, params: unknown) => Promise<unknown>,
   ): ReleasePorts['possible'] =>
-  async (address, toClient, { sender: writer, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
-    const sender = webmail.hasServers() ? writer : null;
+  async (address, toClient, { sender: heldSender, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
+    const sender = webmail.hasServers() ? heldSender : null;
     const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
     const facts = (await handle('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
-    const [known] = facts?.recipients ?? [];
-    const keys = toClient ? known?.client : known;
+    const [recipientFacts] = facts?.recipients ?? [];
+    const keys = toClient ? recipientFacts?.client : recipientFacts;
     return [
       ...(keys?.certificate ? ['smime' as const] : []),
       ...(keys?.openPgpKey ? ['openpgp' as const] : []),
-      ...(!toClient && known?.webmail?.whyNot === '' ? ['webmail' as const] : []),
+      ...(!toClient && recipientFacts?.webmail?.whyNot === '' ? ['webmail' as const] : []),
     ];
   };
 

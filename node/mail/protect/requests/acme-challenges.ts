@@ -24,7 +24,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ProtectContext } from '../context/context.ts';
 
-const RECORD_MS = 15_000; // The message may arrive before its order is recorded.
+const ORDER_WAIT_MS = 15_000; // The message may arrive before its order is recorded.
 const POLL_MS = 250;
 
 interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
@@ -45,7 +45,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   const { models, seen, ledger, node, nowMs } = ports;
 
   /** Returns null unless the address has a pending request to an ACME CA. */
-  function waiting(address: string): Waiting | null {
+  function pendingRequestOf(address: string): Waiting | null {
     const issuer = issuerOfAddress(models.externalIssuing.issuers, address);
     if (issuer?.protocol !== 'acme') return null;
     const request = requestForIssuer(models.externalIssuing.requestOf(addressKey(address)), issuer.url);
@@ -55,8 +55,8 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   async function openRequest({ address, from }: ChallengeMail): Promise<OpenRequest | null> {
     if (models.externalIssuing.issuers.every(({ protocol }) => protocol !== 'acme')) return null;
     await seen();
-    for (const untilMs = nowMs() + RECORD_MS; ; await sleep(POLL_MS)) {
-      const request = waiting(address);
+    for (const untilMs = nowMs() + ORDER_WAIT_MS; ; await sleep(POLL_MS)) {
+      const request = pendingRequestOf(address);
       if (!request) return null;
       const order = readOrder(request.resume);
       if (order?.challenge) {

@@ -56,7 +56,7 @@ export function policyScopeOf(
   const { sender, claim, zone, recipients } = request;
   const organisationOf = (address: string): string | null => models.people.organisationOf(address);
   const inside = zone === 'inside';
-  const writer = inside
+  const sendingOrganisation = inside
     ? (boundTo ?? organisationOfMail(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
     : null;
   const used = new Map<string, SentRuleSet>();
@@ -68,24 +68,30 @@ export function policyScopeOf(
     return { organisation, position };
   };
   const organisationFor = (recipient: string): string =>
-    writer ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
-  const deciding = new Map(recipients.map((address) => [address, ruleSetFor(organisationFor(address))]));
-  const [first] = deciding.values();
-  const ruleBook = writer === null ? (first ?? ruleSetFor(FIRST_ORGANISATION)) : ruleSetFor(writer);
-  const from = sender === null ? null : organisationOf(sender);
+    sendingOrganisation ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
+  const ruleSetByRecipient = new Map(
+    recipients.map((address) => [address, ruleSetFor(organisationFor(address))]),
+  );
+  const [first] = ruleSetByRecipient.values();
+  const ruleBook =
+    sendingOrganisation === null
+      ? (first ?? ruleSetFor(FIRST_ORGANISATION))
+      : ruleSetFor(sendingOrganisation);
+  const senderOrganisation = sender === null ? null : organisationOf(sender);
   return {
     ruleBook,
     newRuleBooks: [...used.values()].filter(({ position }) => !request.ruleBooks.includes(position)),
-    of: (recipient) => deciding.get(recipient) ?? ruleBook,
+    of: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleBook,
     isOurs: (address) => {
       const owner = organisationOf(address);
-      return writer === null ? owner !== null : owner === writer;
+      return sendingOrganisation === null ? owner !== null : owner === sendingOrganisation;
     },
     owners: ownersFor(models, request),
     comesBack: (recipient) => {
       const owner = organisationOf(recipient);
-      return writer !== null && owner !== null && owner !== writer;
+      return sendingOrganisation !== null && owner !== null && owner !== sendingOrganisation;
     },
-    isOther: (recipient) => !inside && from !== null && from !== organisationOf(recipient),
+    isOther: (recipient) =>
+      !inside && senderOrganisation !== null && senderOrganisation !== organisationOf(recipient),
   };
 }

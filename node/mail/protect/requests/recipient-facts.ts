@@ -52,11 +52,11 @@ export async function recipientKeys(
   const { models } = ports;
   const nowMs = ports.nowMs();
   const names = models.reach.namesOf(address);
-  const exact = names
+  const strictProfile = names
     .map((name) => exactProfile(models.partners.inForce(name)))
     .find((item) => item !== null);
   const found = await partnerKeysOf(ports, address, nowMs);
-  const { certificate, openPgp } = exact ? restrictToProfile(found, exact) : found;
+  const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const isOurs = scope.isOurs(address);
   const language = languageOf(models, address);
   return {
@@ -83,7 +83,7 @@ export async function recipientKeys(
     decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),
     pdf: pdfFacts(models, request, scope, address, nowMs),
     ...webmailFacts(models, request, scope, address),
-    ...(exact && { exactProfile: exact }),
+    ...(strictProfile && { exactProfile: strictProfile }),
   };
 }
 

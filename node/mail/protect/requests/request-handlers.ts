@@ -19,7 +19,7 @@ import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
-import type { Learn } from '../key-learning/learn-capabilities.ts';
+import type { AnnouncementHandler } from '../key-learning/learn-capabilities.ts';
 import type { ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
 import { mailSigning } from '../notices/system-mail.ts';
 import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
@@ -43,7 +43,7 @@ export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
   readonly validator: CertificateValidator;
   readonly directory: UserDirectory;
   readonly provision: ProvisionKeys;
-  readonly learn: Learn;
+  readonly learn: AnnouncementHandler;
   readonly keepOpenPgpKey: ImportOpenPgpKey;
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;

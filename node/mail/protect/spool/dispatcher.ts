@@ -64,9 +64,9 @@ export function dispatcher<R>(
   suspects: ReadonlySet<string>,
 ): Dispatcher {
   const inFlight = new Map<string, Promise<void>>();
-  let aloneChain: Promise<unknown> = Promise.resolve();
+  let isolatedRuns: Promise<unknown> = Promise.resolve();
   let stopped = false;
-  const waits = new Map<string, () => void>();
+  const backoffWakeups = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
   const counterFileOf = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
 
@@ -85,12 +85,12 @@ export function dispatcher<R>(
         rmSync(counterFileOf(job), { force: true });
         return;
       }
-      const together = crashes === 0 && !suspects.has(job.spoolId);
-      hasCounterFile ||= !together;
+      const usesSharedWorker = crashes === 0 && !suspects.has(job.spoolId);
+      hasCounterFile ||= !usesSharedWorker;
       const attemptJob = again ? { ...job, again } : job;
-      const result = await (together
+      const result = await (usesSharedWorker
         ? ports.pool.run(attemptJob, 'together')
-        : runAlone(attemptJob, crashes + 1));
+        : runIsolated(attemptJob, crashes + 1));
       again = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
       if (result.kind === 'done') {
@@ -139,13 +139,13 @@ export function dispatcher<R>(
   }
 
   /** Runs one message at a time in its own worker, so that a crash identifies the culprit. */
-  function runAlone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
-    const next = aloneChain.then(async (): Promise<JobResult<R>> => {
+  function runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
+    const next = isolatedRuns.then(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
       writeFileSync(counterFileOf(job), String(attempt));
       return ports.pool.run(job, 'alone');
     });
-    aloneChain = next.catch(() => {});
+    isolatedRuns = next.catch(() => {});
     return next;
   }
 
@@ -154,11 +154,11 @@ export function dispatcher<R>(
     return new Promise((resolve) => {
       const end = (): void => {
         clearTimeout(timer);
-        waits.delete(spoolId);
+        backoffWakeups.delete(spoolId);
         resolve();
       };
       const timer = setTimeout(end, ms);
-      waits.set(spoolId, end);
+      backoffWakeups.set(spoolId, end);
     });
   }
 
@@ -178,24 +178,24 @@ export function dispatcher<R>(
   async function withdraw(job: SpooledJob, timeoutMs: number, end: () => Promise<void>): Promise<boolean> {
     const { spoolId } = job;
     if (stopped || withdrawals.has(spoolId)) return false;
-    let ending: Promise<void> | undefined;
+    let withdrawing: Promise<void> | undefined;
     withdrawals.set(spoolId, () => {
-      ending = end();
-      return ending;
+      withdrawing = end();
+      return withdrawing;
     });
     take(job);
-    waits.get(spoolId)?.();
+    backoffWakeups.get(spoolId)?.();
     ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
     await Promise.race([inFlight.get(spoolId), sleep(timeoutMs, null, { ref: false })]);
     withdrawals.delete(spoolId);
-    await ending;
-    return ending !== undefined;
+    await withdrawing;
+    return withdrawing !== undefined;
   }
 
   return {
     take,
     withdraw,
-    retry: (spoolId) => waits.get(spoolId)?.(),
+    retry: (spoolId) => backoffWakeups.get(spoolId)?.(),
     has: (spoolId) => inFlight.has(spoolId),
     async idle() {
       while (inFlight.size > 0) await Promise.all(inFlight.values());
@@ -203,7 +203,7 @@ export function dispatcher<R>(
     stop() {
       stopped = true;
       ports.pool.drain();
-      for (const end of [...waits.values()]) end();
+      for (const end of [...backoffWakeups.values()]) end();
     },
     get inProgress() {
       return inFlight.size;

@@ -26,17 +26,17 @@ export interface MessageFinisher {
   close(): Promise<void>;
 }
 
-export function messageFinisher(layout: Layout, spares: FileRecycler, log: Log): MessageFinisher {
+export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log): MessageFinisher {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
   const isReplicated = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
   const progress = progressClient(layout, isReplicated);
 
-  async function keep({ spoolId, path }: SpooledJob): Promise<void> {
+  async function retainOriginal({ spoolId, path }: SpooledJob): Promise<void> {
     const retainedPath = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
     // It exists if a held part was released. That file has all recipients, whereas this one has only some.
-    if (existsSync(retainedPath)) return spares.end(path);
+    if (existsSync(retainedPath)) return recycler.end(path);
     mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
     await rename(path, retainedPath).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
@@ -45,8 +45,8 @@ export function messageFinisher(layout: Layout, spares: FileRecycler, log: Log):
 
   return {
     async end(job, { recipients, reports }) {
-      if (!isReplicated()) return spares.end(job.path);
-      await keep(job);
+      if (!isReplicated()) return recycler.end(job.path);
+      await retainOriginal(job);
       removePriorProgress(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
       progress.notify({

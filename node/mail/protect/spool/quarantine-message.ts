@@ -10,7 +10,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
@@ -49,7 +49,7 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
 export function pendingHeader(layout: Layout, header: SpoolHeader): SpoolHeader {
   const done = readPriorProgress(layout, header.spoolId);
   if (done === null) return header;
-  const { open, bounced } = openRecipients(header, done);
+  const { open, bounced } = remainingRecipients(header, done);
   const recipients = [...open.envelope.recipients, ...bounced.envelope.recipients];
   return recipients.length === 0 ? header : { ...header, envelope: { ...header.envelope, recipients } };
 }

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
@@ -65,7 +65,7 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
     if (header.sendBack) return false;
     const done = readPriorProgress(layout, header.spoolId);
     if (done === null) return true;
-    const { open, bounced } = openRecipients(header, done);
+    const { open, bounced } = remainingRecipients(header, done);
     return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
   }
 

@@ -23,7 +23,7 @@ import type { ProtectContext } from '../context/context.ts';
 import { type ReportFacts, reportBody, reportMail, submitterOf } from './report-mail.ts';
 
 const POLL_MS = 600_000;
-const SPREAD_MS = 4 * 3_600_000; // §4.1: avoids a peak at midnight.
+const JITTER_MS = 4 * 3_600_000; // §4.1: avoids a peak at midnight.
 const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
 const CONCURRENCY = 8;
@@ -60,7 +60,7 @@ export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   for (let at = 0; at < pending.length; at += CONCURRENCY) {
     const batch = pending.slice(at, at + CONCURRENCY);
     const sent = await Promise.all(
-      batch.map(([domain, results]) => report(ports, { ...ownFacts(settings), domain, day, results })),
+      batch.map(([domain, results]) => report(ports, { ...reporterFacts(settings), domain, day, results })),
     );
     for (const [n, [domain]] of batch.entries()) if (sent[n]) done.add(domain);
     if (sent.includes(true)) {
@@ -69,14 +69,14 @@ export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   }
 }
 
-function ownFacts({ node, send }: Settings): Pick<ReportFacts, 'organisation' | 'contact' | 'node'> {
+function reporterFacts({ node, send }: Settings): Pick<ReportFacts, 'organisation' | 'contact' | 'node'> {
   const { contact = '', organisation } = send.tlsReports ?? {};
   return { contact, organisation: organisation ?? submitterOf({ contact }), node };
 }
 
 /** A pseudo-random delay that is stable across polls. */
 export function delayOf(node: string, day: string): number {
-  return createHash('sha256').update(`${node} ${day}`).digest().readUInt32BE() % SPREAD_MS;
+  return createHash('sha256').update(`${node} ${day}`).digest().readUInt32BE() % JITTER_MS;
 }
 
 function readDone(layout: Layout, day: string): Set<string> {
@@ -98,8 +98,8 @@ async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolea
   if (result.kind !== 'ok') return false;
   const uris = reportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;
-  const packed = await promisify(gzip)(reportBody(facts));
-  for (const uri of uris) if (await submit(ports, facts, uri, packed)) return true; // §3: one successful delivery is enough.
+  const gzipped = await promisify(gzip)(reportBody(facts));
+  for (const uri of uris) if (await submit(ports, facts, uri, gzipped)) return true; // §3: one successful delivery is enough.
   return false;
 }
 
@@ -107,12 +107,12 @@ async function submit(
   { fetch, write, nowMs, log }: TlsReportPorts,
   facts: ReportFacts,
   uri: ReportUri,
-  packed: Uint8Array,
+  gzipped: Uint8Array,
 ): Promise<boolean> {
   if (uri.kind === 'https') {
     const headers = { 'content-type': 'application/tlsrpt+gzip' };
     const limits = { timeoutMs: POST_MS, bytesMax: RESPONSE_BYTES_MAX };
-    const result = await fetch.post({ url: uri.url, body: packed, headers, ...limits });
+    const result = await fetch.post({ url: uri.url, body: gzipped, headers, ...limits });
     if (result.kind !== 'ok')
       log.info({ domain: facts.domain, why: result.detail }, 'TLS report was not accepted');
     return result.kind === 'ok';
@@ -126,7 +126,7 @@ async function submit(
     zone: 'outside',
     isTlsReport: true,
     expiresAtMs: nowMs() + LIFETIME_MS,
-    pieces: (messageId) => reportMail({ facts, to: uri.address, nowMs: nowMs(), messageId, packed }),
+    pieces: (messageId) => reportMail({ facts, to: uri.address, nowMs: nowMs(), messageId, packed: gzipped }),
   });
   return true;
 }

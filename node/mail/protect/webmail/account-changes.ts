@@ -55,21 +55,21 @@ export function accountChangesJob(ports: ChangePorts): Job {
 }
 
 /** `tell`: publish a change and notify the owner. */
-type Due = 'expire' | 'tell' | 'remind';
+type DueAction = 'expire' | 'tell' | 'remind';
 
 export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   const { models, ledger, leads } = ports;
   const { webmail } = models;
   if (webmail.policy.url === null || webmail.servers().length === 0) return;
   const due = [...webmail.accounts()].flatMap((account) => {
-    const what = dueOf(ports, account);
+    const what = dueActionOf(ports, account);
     return what === null ? [] : [() => handleDue(ports, account, what)];
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
   await runAll(due, isLogReadOnly);
 }
 
-async function handleDue(ports: ChangePorts, account: WebmailAccount, what: Due): Promise<void> {
+async function handleDue(ports: ChangePorts, account: WebmailAccount, what: DueAction): Promise<void> {
   const { untold: unpublished, reminders } = account;
   if (what === 'expire') await record(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
   if (what === 'tell' && unpublished !== null) {
@@ -83,7 +83,7 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, what: Due)
   }
 }
 
-function dueOf({ models, nowMs }: ChangePorts, account: WebmailAccount): Due | null {
+function dueActionOf({ models, nowMs }: ChangePorts, account: WebmailAccount): DueAction | null {
   const { invitedUntil, untold: unpublished, reminders, openedAt } = account;
   if (invitedUntil !== null && nowMs() >= invitedUntil) return 'expire';
   if (unpublished !== null) return 'tell';

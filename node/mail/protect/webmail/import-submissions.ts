@@ -46,7 +46,7 @@ const UNKNOWN_MAILBOX_GRACE_MS = 86_400_000; // A partitioned gateway does not k
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
 /** Notifications that are handled without the event log. A sign-in code would have expired by the time it is back. */
 const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
-const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
+const NOTIFICATION_FILE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
 export interface SubmissionPorts
   extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
@@ -73,12 +73,12 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
     for (const name of readdirSync(folder).sort()) {
       if (stopped.aborted) return;
       const submission = parseSubmissionName(name.replace(/\.sgf$/, ''));
-      if ((!submission && !NOTE.test(name)) || (isUnavailable && needLog.has(name))) continue;
+      if ((!submission && !NOTIFICATION_FILE.test(name)) || (isUnavailable && needLog.has(name))) continue;
       const path = join(folder, name);
       let suffix = 'taken';
       try {
         if (submission?.kind === 'a') await importReply(ports, submission, path);
-        else if (!submission) await importNote(ports, path, isUnavailable);
+        else if (!submission) await importNotification(ports, path, isUnavailable);
         else if (isUnavailable) throw new LogUnavailable();
         else await importUploadedKey(ports, accountOf(ports, submission.mailbox, path), submission.id, path);
       } catch (error) {
@@ -121,7 +121,11 @@ class LogUnavailable extends Error {
   override readonly message = 'the event log is read-only';
 }
 
-async function importNote(ports: SubmissionPorts, path: string, isUnavailable: boolean): Promise<void> {
+async function importNotification(
+  ports: SubmissionPorts,
+  path: string,
+  isUnavailable: boolean,
+): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
   const note = noteSchema.parse(file.header.told); // legacy name

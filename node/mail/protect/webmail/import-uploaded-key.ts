@@ -64,9 +64,9 @@ async function notifyOwner(
   { models, write, node, nowMs }: Ports,
   { address, language }: WebmailAccount,
   id: string,
-  known: readonly string[],
+  contacts: readonly string[],
 ): Promise<void> {
-  const contact = known.find((item) => models.people.domainOf(item) !== null);
+  const contact = contacts.find((item) => models.people.domainOf(item) !== null);
   if (contact === undefined) return;
   const ownerLanguage = partnerLanguageOf(models, { language }, contact);
   await write({

@@ -24,13 +24,13 @@ export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
   return async (request) => {
     const { spoolId, sender, recipient } = request;
     const senderLanguage = languageOf(models, sender);
-    const waits = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
+    const deferral = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
       ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
     try {
       const account = await accountFor(ports, request);
       const { chosenAt, invitedUntil, password, handedOver } = account;
-      if (invitedUntil !== null) return waits('registration', invitedUntil);
-      if (!(await handOverPassword(ports, account, sender))) return waits('messenger');
+      if (invitedUntil !== null) return deferral('registration', invitedUntil);
+      if (!(await handOverPassword(ports, account, sender))) return deferral('messenger');
       const { webmail, pdf } = models;
       const partnerLanguage = partnerLanguageOf(models, account, sender);
       return {
@@ -52,7 +52,7 @@ export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
       };
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
-      return waits('quorum');
+      return deferral('quorum');
     }
   };
 }
@@ -64,9 +64,9 @@ async function accountFor(
 ): Promise<WebmailAccount> {
   const { models, node, nowMs } = ports;
   const { policy } = models.pdf;
-  const known = models.webmail.account(recipient);
+  const existing = models.webmail.account(recipient);
   const metaOf = (what: string) => nodeMeta(node, `webmail|${what}|${spoolId}|${recipient}`, what, nowMs());
-  if (known.status !== 'open') {
+  if (existing.status !== 'open') {
     const days = policy.registration.expiresAfterDays;
     const invitedUntil = policy.selfRegistration ? nowMs() + days * DAY_MS : null;
     const mail = { spoolId, sender, invitedUntil };
@@ -75,8 +75,8 @@ async function accountFor(
     return account;
   }
   // If self-registration has been turned off, an invited user gets a generated password instead.
-  const isInvitationObsolete = known.invitedUntil !== null && !policy.selfRegistration;
-  if ((!reset && !isInvitationObsolete) || known.spoolId === spoolId) return known;
+  const isInvitationObsolete = existing.invitedUntil !== null && !policy.selfRegistration;
+  if ((!reset && !isInvitationObsolete) || existing.spoolId === spoolId) return existing;
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';
   const request = { by: 'sender', spoolId, sender, reopen: false } as const;
   const result = await resetPassword(ports, recipient, policy, request, metaOf(why));
@@ -97,9 +97,9 @@ interface Ports extends Pick<ProtectContext, 'layout' | 'node' | 'models' | 'now
  */
 export const recallHandler =
   (ports: Ports) =>
-  async ({ spoolId, sender, letters }: RecallRequest): Promise<boolean> => {
+  async ({ spoolId, sender, letters: messages }: RecallRequest): Promise<boolean> => {
     let isFound = false;
-    for (const { item, mailbox } of letters) {
+    for (const { item, mailbox } of messages) {
       const account = [...ports.models.webmail.accounts()].find(({ name }) => name.startsWith(mailbox));
       if (!account) continue;
       const meta = {

@@ -90,9 +90,9 @@ async function claimNotification(
 ): Promise<boolean> {
   const { ledger, models, node, nowMs } = ports;
   const at = nowMs();
-  const isEnding = note.note === 'ending';
-  const what = isEnding ? 'ending' : 'letters';
-  const everyMs = isEnding
+  const isExpiryWarning = note.note === 'ending';
+  const what = isExpiryWarning ? 'ending' : 'letters';
+  const everyMs = isExpiryWarning
     ? EXPIRY_NOTICE_INTERVAL_MS
     : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
   const meta = nodeMeta(node, `webmail ${what}|${note.item}|${node}|${at}`, 'new webmail messages', at);
@@ -103,7 +103,7 @@ async function claimNotification(
     const last = result.kind === 'done' ? result.state[what] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
     // The recipient was notified after the message arrived.
-    if (isEnding || last.at >= note.cameAtMs) return false;
+    if (isExpiryWarning || last.at >= note.cameAtMs) return false;
   } catch (error) {
     if (!isLogReadOnly(error)) throw error;
     return true;

@@ -53,7 +53,7 @@ export async function notifySender(
 ): Promise<void> {
   const { node, nowMs } = ports;
   if (message.about === null) return;
-  const state = await change(ports, message, { type: 'TellOfLetter', what, node, at: nowMs() });
+  const state = await updateStatus(ports, message, { type: 'TellOfLetter', what, node, at: nowMs() });
   if (state.notifiedBy[what] === node) await notify(ports, message, message.about.sender, what);
 }
 
@@ -64,12 +64,12 @@ export async function answerRecall(
 ): Promise<void> {
   const { node, nowMs } = ports;
   const command = { type: 'AnswerForLetter', server, found, node, at: nowMs() } as const;
-  const { recall } = await change(ports, message, command);
+  const { recall } = await updateStatus(ports, message, command);
   if (recall && recall.end !== null && recall.node === node)
     await notify(ports, message, recall.sender, RECALL_RESULTS[recall.end]);
 }
 
-async function change(
+async function updateStatus(
   ports: SenderPorts,
   { item }: WebmailMessage,
   command: MessageStatusCommand,

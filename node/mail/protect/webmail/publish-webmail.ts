@@ -41,20 +41,20 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     const spoolKey = readIfExists(layout.spoolPublicKey);
     const queuePublicKey = readIfExists(layout.queuePublicKey);
     if (!spoolKey || !queuePublicKey) return; // The keys are still being generated.
-    const keysNow = Buffer.concat([spoolKey, queuePublicKey]).toString('base64');
-    if (position === models.position && published?.startsWith(keysNow)) return;
-    const { position: seen } = models;
+    const currentKeys = Buffer.concat([spoolKey, queuePublicKey]).toString('base64');
+    if (position === models.position && published?.startsWith(currentKeys)) return;
+    const { position: currentPosition } = models;
     const settings = sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey);
     const file: WebmailFile = {
       v: 1,
       servers: await Promise.all(servers.map((server) => routeOf(server, keys))),
       settings,
     };
-    const state = `${keysNow}${JSON.stringify(file)}`;
+    const state = `${currentKeys}${JSON.stringify(file)}`;
     if (state !== published)
       replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);
     published = state;
-    position = seen;
+    position = currentPosition;
   }
 
   return { name: 'publish webmail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };

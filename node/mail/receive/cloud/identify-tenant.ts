@@ -25,10 +25,10 @@ const FROM_INSIDE = CLOUD_HEADERS.fromInside.toLowerCase();
 const FROM_OUTSIDE = CLOUD_HEADERS.fromOutside.toLowerCase();
 const OUTGOING = CLOUD_HEADERS.outgoing.toLowerCase();
 const INCOMING = CLOUD_HEADERS.incoming.toLowerCase();
-const SECRET = new Set([FROM_INSIDE, FROM_OUTSIDE, OUTGOING, INCOMING]);
+const SECRET_FIELDS = new Set([FROM_INSIDE, FROM_OUTSIDE, OUTGOING, INCOMING]);
 
 const LOOP_MARK_CHARS_MAX = 200; // Our own marks are shorter.
-const OWN_ROUNDS_MAX = 6; // Incoming, forwarded out, and a second pass of each.
+const OWN_PASSES_MAX = 6; // Incoming, forwarded out, and a second pass of each.
 
 export interface TenantIdentification {
   /** Null if the message is not from a known tenant. */
@@ -48,11 +48,11 @@ export function identifyCloudTenant(
   const parsed = parseHeader(header, 0);
   if (parsed === null) return { origin: null, header, isLoop: false };
   const by = `by ${hostname} with `;
-  const rounds = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(by)).length;
+  const passes = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(by)).length;
   return {
     origin: originOf(parsed, connection),
     header: withoutSecrets(header, parsed),
-    isLoop: rounds > OWN_ROUNDS_MAX,
+    isLoop: passes > OWN_PASSES_MAX,
   };
 }
 
@@ -82,13 +82,13 @@ function byExchange(header: Header, { tenantId }: CloudPeer): CloudOrigin['by'] 
   return onlyValue(header, AUTHENTICATED_AS)?.toLowerCase() === 'internal' ? 'tenant' : 'stranger';
 }
 
-function byGoogle(header: Header, { proofs }: CloudPeer): CloudOrigin['by'] | null {
+function byGoogle(header: Header, { proofs: secretDigests }: CloudPeer): CloudOrigin['by'] | null {
   const [inside, outside] = [FROM_INSIDE, FROM_OUTSIDE].map((name) => fieldsNamed(header, name));
   const [only, ...others] = [...(inside ?? []), ...(outside ?? [])];
   if (!only || others.length > 0) return null;
   const digest = createHash('sha256').update(only.value).digest();
   // Compares all of them in constant time.
-  const matches = proofs.map(
+  const matches = secretDigests.map(
     (expected) => expected.length === digest.length && timingSafeEqual(expected, digest),
   );
   if (!matches.includes(true)) return null;
@@ -105,7 +105,7 @@ function withoutSecrets(header: Buffer, { fields }: Header): Buffer {
   const segments: Buffer[] = [];
   let from = 0;
   for (const { key, start, end } of fields) {
-    if (!SECRET.has(key)) continue;
+    if (!SECRET_FIELDS.has(key)) continue;
     segments.push(header.subarray(from, start));
     from = end;
   }

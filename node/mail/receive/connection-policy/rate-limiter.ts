@@ -7,13 +7,13 @@ import { ipv6Groups } from './client-address.ts';
 
 const CACHE_ENTRIES_MAX = 100_000; // Beyond this, the least recently seen client is evicted.
 
-interface Allowance {
+interface TokenBucket {
   readonly left: number;
   readonly atMs: number;
 }
 
 export class RateLimiter {
-  readonly #allowances = boundedCache<Allowance>(CACHE_ENTRIES_MAX);
+  readonly #buckets = boundedCache<TokenBucket>(CACHE_ENTRIES_MAX);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number = () => performance.now()) {
@@ -24,11 +24,11 @@ export class RateLimiter {
   take(limitName: string, peer: string, perMinute: number): boolean {
     const key = `${limitName} ${networkOf(peer)}`;
     const atMs = this.#nowMs();
-    const known = this.#allowances.get(key);
-    const refilled = known ? known.left + ((atMs - known.atMs) * perMinute) / MINUTE_MS : perMinute;
+    const bucket = this.#buckets.get(key);
+    const refilled = bucket ? bucket.left + ((atMs - bucket.atMs) * perMinute) / MINUTE_MS : perMinute;
     const left = Math.min(perMinute, refilled);
     const isAllowed = left >= 1;
-    this.#allowances.set(key, { left: isAllowed ? left - 1 : left, atMs });
+    this.#buckets.set(key, { left: isAllowed ? left - 1 : left, atMs });
     return isAllowed;
   }
 }

@@ -6,7 +6,7 @@ import { isHostName } from './client-address.ts';
 export const XCLIENT_ATTRIBUTES = ['NAME', 'ADDR', 'PORT', 'PROTO', 'HELO', 'LOGIN', 'DESTADDR', 'DESTPORT'];
 
 /** Null means unavailable. An absent attribute keeps its current value. */
-export interface NamedClient {
+export interface XclientAttributes {
   readonly address?: string | null;
   /** The name that the proxy has verified. */
   readonly name?: string | null;
@@ -22,21 +22,21 @@ const VALUE_CHARS_MAX = 255;
 const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 
 /** `line` is the whole command. Returns null if any part is invalid, so that it is never applied partially. */
-export function readXclient(line: string): NamedClient | null {
-  const tokens = line.split(' ').filter((word) => word !== '');
+export function readXclient(line: string): XclientAttributes | null {
+  const tokens = line.split(' ').filter((token) => token !== '');
   const client: MutableClient = {};
   const seen = new Set<string>();
-  for (const word of tokens.slice(1)) {
-    const at = word.indexOf('=');
-    const name = word.slice(0, at).toUpperCase();
-    const value = at === -1 ? undefined : xtextIn(word.slice(at + 1));
+  for (const token of tokens.slice(1)) {
+    const at = token.indexOf('=');
+    const name = token.slice(0, at).toUpperCase();
+    const value = at === -1 ? undefined : xtextIn(token.slice(at + 1));
     if (value === undefined || seen.has(name) || !setAttribute(client, name, value)) return null;
     seen.add(name);
   }
   return seen.size === 0 ? null : client;
 }
 
-type MutableClient = { -readonly [K in keyof NamedClient]: NamedClient[K] };
+type MutableClient = { -readonly [K in keyof XclientAttributes]: XclientAttributes[K] };
 
 function setAttribute(client: MutableClient, name: string, value: string | null): boolean {
   switch (name) {
@@ -78,9 +78,9 @@ const isPort = (value: string | null): boolean =>
   value === null || (/^\d{1,5}$/.test(value) && Number(value) <= 65_535);
 
 /** Decodes `xtext` (RFC 3461 §4). Returns null for an unavailable value and undefined for an invalid one. */
-function xtextIn(written: string): string | null | undefined {
-  if (NOT_AVAILABLE.test(written)) return null;
-  const value = written.replace(/\+([0-9A-F]{2})/g, (_, hex: string) =>
+function xtextIn(encoded: string): string | null | undefined {
+  if (NOT_AVAILABLE.test(encoded)) return null;
+  const value = encoded.replace(/\+([0-9A-F]{2})/g, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),
   );
   if (NOT_AVAILABLE.test(value)) return null;

@@ -87,7 +87,7 @@ export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
     },
     withCertificate: (presented, peer) =>
       current().withCertificates.find(
-        (device) => isAdmitted(device, peer) && isProvenBy(device, presented),
+        (device) => isAdmitted(device, peer) && matchesCertificate(device, presented),
       ) ?? null,
     withAddress: (peer) => current().withAddresses.find((device) => isAdmitted(device, peer)) ?? null,
     wantCertificates: () => current().withCertificates.length > 0,
@@ -95,7 +95,7 @@ export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
 }
 
 /** A pinned fingerprint needs no CA, but the validity period still applies. */
-const isProvenBy = ({ certificates }: RegisteredDevice, presented: ClientCertificate): boolean =>
+const matchesCertificate = ({ certificates }: RegisteredDevice, presented: ClientCertificate): boolean =>
   certificates.some((item) =>
     item.by === 'fingerprint'
       ? presented.isInTime && (item.sha256 === presented.sha256 || item.sha256 === presented.keySha256)

@@ -25,19 +25,19 @@ const WAITING_MAX = 100; // A few hundred milliseconds of work. A flood of guess
 const CACHE_ENTRIES_MAX = 5000;
 
 /** `wait`: throttled, so the password was not checked. */
-export type Checked = RegisteredDevice | 'wrong' | 'wait';
+export type AuthOutcome = RegisteredDevice | 'wrong' | 'wait';
 
 /** The parameters that SCRAM sends before the client has authenticated. */
-export interface Salted {
+export interface ScramParameters {
   readonly salt: Buffer;
   readonly rounds: number;
 }
 
 export interface PasswordCheck {
-  byPassword(name: string, password: string, peer: string): Promise<Checked>;
-  saltFor(name: string, peer: string): Salted;
+  byPassword(name: string, password: string, peer: string): Promise<AuthOutcome>;
+  saltFor(name: string, peer: string): ScramParameters;
   /** `matches` tests the client's proof against a verifier. */
-  byProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): Checked;
+  byProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): AuthOutcome;
 }
 
 /** `usualPeer` returns the address of a device's last submission, including before a restart. */
@@ -49,7 +49,7 @@ export function passwordCheck(
   const secret = randomBytes(32);
   /** Digests of successful sign-ins: device, network and password. An empty password stands for any success. */
   const successes = boundedCache<true>(CACHE_ENTRIES_MAX);
-  const inFlight = new Map<string, Promise<Checked>>();
+  const inFlight = new Map<string, Promise<AuthOutcome>>();
   const limit = concurrencyLimit(RUNNING_MAX);
   /** Hashes that are running or waiting. */
   let pending = 0;
@@ -81,7 +81,7 @@ export function passwordCheck(
     verifiers: readonly ScramVerifier[],
     password: string,
     peer: string,
-  ): Promise<Checked> {
+  ): Promise<AuthOutcome> {
     for (const verifier of verifiers.length > 0 ? verifiers : [DUMMY_VERIFIER]) {
       if ((await throttled(() => passwordMatches(password, verifier))) && device)
         return succeeded(device, peer, password);
@@ -103,8 +103,8 @@ export function passwordCheck(
       const digest = device && digestOf(device, peer, password);
       if (digest && successes.has(digest)) return device;
       // Concurrent attempts with the same password count once.
-      const same = digest && inFlight.get(digest);
-      if (same) return same;
+      const pendingCheck = digest && inFlight.get(digest);
+      if (pendingCheck) return pendingCheck;
       if (pending >= RUNNING_MAX + WAITING_MAX || lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0)
         return 'wait';
       const checking = verify(device, verifiers, password, peer);

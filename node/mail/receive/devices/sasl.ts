@@ -6,14 +6,14 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { hmac, type ScramVerifier, sha256 } from '#node/platform/auth/scram.ts';
-import type { Checked, PasswordCheck } from './password-check.ts';
+import type { AuthOutcome, PasswordCheck } from './password-check.ts';
 
 export const MECHANISMS = ['PLAIN', 'LOGIN', 'SCRAM-SHA-256'] as const;
 export type Mechanism = (typeof MECHANISMS)[number];
 
 export type SaslStep =
   | { readonly challenge: string }
-  | { readonly name: string; readonly checked: Checked }
+  | { readonly name: string; readonly checked: AuthOutcome }
   | 'malformed';
 
 /** `response` is null if the client sent no initial response. */
@@ -61,10 +61,10 @@ function scram(check: PasswordCheck, peer: string): Exchange {
     if (done !== null) return done; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
     const text = response.toString('utf8');
     if (firstRound === null) {
-      const [, header = '', authzid, bare = '', written = '', clientNonce = ''] =
+      const [, header = '', authzid, bare = '', encodedName = '', clientNonce = ''] =
         CLIENT_FIRST.exec(text) ?? [];
-      const name = written.replaceAll('=2C', ',').replaceAll('=3D', '=');
-      if (header === '' || (authzid !== undefined && authzid !== written)) return 'malformed';
+      const name = encodedName.replaceAll('=2C', ',').replaceAll('=3D', '=');
+      if (header === '' || (authzid !== undefined && authzid !== encodedName)) return 'malformed';
       const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
       const { salt, rounds } = check.saltFor(name, peer);
       const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
@@ -72,8 +72,8 @@ function scram(check: PasswordCheck, peer: string): Exchange {
       return { challenge };
     }
     const { header, first, name, nonce } = firstRound;
-    const [, withoutProof = '', binding = '', repeated, proof = ''] = CLIENT_FINAL.exec(text) ?? [];
-    if (repeated !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
+    const [, withoutProof = '', binding = '', echoedNonce, proof = ''] = CLIENT_FINAL.exec(text) ?? [];
+    if (echoedNonce !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
     const authMessage = `${first},${withoutProof}`;
     let serverProof = '';
     const matches = ({ storedKey, serverKey }: ScramVerifier): boolean => {

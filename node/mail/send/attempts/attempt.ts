@@ -38,26 +38,26 @@ export interface Attempt {
   readonly withdrawals: (() => void)[];
 }
 
-export function newAttempt(header: QueueHeader, known: QueuedState | null, lifetimeMs: number): Attempt {
+export function newAttempt(header: QueueHeader, previous: QueuedState | null, lifetimeMs: number): Attempt {
   return {
     queueId: header.queueId,
     header,
-    expiresAtMs: known?.expiresAtMs ?? header.expiresAtMs ?? header.createdAtMs + lifetimeMs,
+    expiresAtMs: previous?.expiresAtMs ?? header.expiresAtMs ?? header.createdAtMs + lifetimeMs,
     recipients: header.envelope.recipients.map(
       (recipient, index) =>
-        known?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
+        previous?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
     ),
-    attempts: (known?.attempts ?? 0) + 1,
-    delayNotified: known?.delayTold ?? false, // legacy name
+    attempts: (previous?.attempts ?? 0) + 1,
+    delayNotified: previous?.delayTold ?? false, // legacy name
     openJobs: 0,
     unreachable: null,
-    lastAnswer: known?.lastAnswer ?? '',
+    lastAnswer: previous?.lastAnswer ?? '',
     unreadable: false,
     isTried: false,
     kept: new Set(),
     isFiltered: false,
-    held: known?.held ?? header.onHold ?? false,
-    cancellations: known?.cancellations ?? [],
+    held: previous?.held ?? header.onHold ?? false,
+    cancellations: previous?.cancellations ?? [],
     withdrawals: [],
   };
 }
@@ -176,12 +176,12 @@ export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
  */
 export function asRedundantCopy(
   header: QueueHeader,
-  known: Pick<QueuedState, 'expiresAtMs'> | null,
+  previous: Pick<QueuedState, 'expiresAtMs'> | null,
   hasLeft: (queueId: string) => boolean,
 ): QueueHeader {
   const { webmail } = header;
   const expiresAtMs = (webmail?.delivery as Delivery | undefined)?.item?.expiresAtMs ?? null;
   if (!webmail || expiresAtMs === null) return header;
-  if (known?.expiresAtMs !== expiresAtMs && !webmail.beside?.some(hasLeft)) return header;
+  if (previous?.expiresAtMs !== expiresAtMs && !webmail.beside?.some(hasLeft)) return header;
   return { ...header, kind: 'copy', expiresAtMs };
 }

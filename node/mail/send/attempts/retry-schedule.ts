@@ -73,12 +73,12 @@ export function nextStep(
       ...afterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs }),
     };
   });
-  const open = steps.filter(({ giveUp }) => !giveUp);
-  const first = open.length > 0 ? open : steps;
-  attempt.expiresAtMs = Math.min(...first.map(({ expiresAtMs }) => expiresAtMs));
+  const unexpired = steps.filter(({ giveUp }) => !giveUp);
+  const relevant = unexpired.length > 0 ? unexpired : steps;
+  attempt.expiresAtMs = Math.min(...relevant.map(({ expiresAtMs }) => expiresAtMs));
   return {
     over: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
-    notifyDelay: open.some(({ notifyDelay }) => notifyDelay),
-    nextAtMs: attempt.isTried ? Math.min(...first.map(({ nextAtMs }) => nextAtMs)) : nowMs,
+    notifyDelay: unexpired.some(({ notifyDelay }) => notifyDelay),
+    nextAtMs: attempt.isTried ? Math.min(...relevant.map(({ nextAtMs }) => nextAtMs)) : nowMs,
   };
 }

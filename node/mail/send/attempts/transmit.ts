@@ -26,14 +26,14 @@ export type Settle = (
  */
 export async function transmitMail(
   connection: Connection,
-  fresh: boolean,
+  isNewConnection: boolean,
   mail: QueuedMessage,
   recipients: readonly EnvelopeRecipient[],
   settle: Settle,
 ): Promise<'done' | 'again' | 'unreadable'> {
   let remaining = recipients.map((_, position) => position);
   // Do not reconnect immediately if a new connection delivered nothing.
-  let mayReconnect = !fresh;
+  let mayReconnect = !isNewConnection;
   while (remaining.length > 0) {
     if (!connection.usable) {
       if (mayReconnect) return 'again';

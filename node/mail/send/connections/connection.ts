@@ -15,13 +15,13 @@ import {
   openSession,
   type SessionOptions,
   type SmtpSession,
-  TLS_WANTED,
+  TLS_MODE_BY_LEVEL,
   tlsOf,
 } from '#node/mail/smtp-client/session.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK, SessionError } from '#node/mail/smtp-client/session-error.ts';
 import {
-  type Proof,
-  proofOf,
+  type PeerAuthentication,
+  peerAuthenticationOf,
   type TlsLevel,
   type TlsOptionsOf,
   type TlsRequirement,
@@ -50,7 +50,7 @@ export interface Connection {
   /** For example `TLSv1.3 TLS_AES_256_GCM_SHA384`; null if unencrypted. */
   readonly tls: string | null;
   /** How the next hop was authenticated; null if it was not. */
-  readonly proof: Proof | null;
+  readonly proof: PeerAuthentication | null;
   /** Null if the certificate would satisfy a `verified` route, or if there is none. */
   readonly certificateFault: string | null;
   readonly offer: NextHopOffer;
@@ -95,7 +95,7 @@ export async function openConnection(
       port: dialled.port,
       ownName: settings.hostname,
       isFromDns: spec.target.kind === 'mx',
-      tls: TLS_WANTED[level],
+      tls: TLS_MODE_BY_LEVEL[level],
       limits,
       ...(spec.tenant
         ? { tlsOptions: spec.tenant.tlsOptions }
@@ -105,7 +105,13 @@ export async function openConnection(
       throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
     const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
-    return connectionOver(session, dialled, proofOf(dialled.requirement, level), limits, isFallback);
+    return connectionOver(
+      session,
+      dialled,
+      peerAuthenticationOf(dialled.requirement, level),
+      limits,
+      isFallback,
+    );
   } catch (error) {
     dialled.socket.destroy();
     const fault = error instanceof SessionError ? error : null;
@@ -166,9 +172,9 @@ const nextHopOf = ({ hostname, address, port }: Dialled): string =>
 /** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
 function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
   const { outcome, remote, stage, text } = result;
-  const namesTls =
+  const mentionsTls =
     stage !== 'data' && /(?:^|\s)(?:STARTTLS|TLS|SSL|encrypt(?:ed|ion))(?![\w.-]*@)\b/i.test(text);
-  const wantsTls = outcome === 'refused' && remote && (text.startsWith('530') || namesTls);
+  const wantsTls = outcome === 'refused' && remote && (text.startsWith('530') || mentionsTls);
   return wantsTls ? { ...result, outcome: 'later', status: '4.7.5' } : result;
 }
 
@@ -176,7 +182,7 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
 function connectionOver(
   session: SmtpSession,
   dialled: Dialled,
-  authenticatedBy: Proof | null,
+  authenticatedBy: PeerAuthentication | null,
   limits: CommandLimits,
   isFallback: boolean,
 ): Connection {

@@ -26,7 +26,7 @@ const REQUIRED_BY = {
 const FAILED_SERVERS_MAX = 10; // Per search: servers that accept TCP but fail at SMTP.
 const HANDSHAKE_MEMORY_MS = 600_000;
 
-export type NoteSession = (
+export type RecordTlsSession = (
   spec: DestinationSpec,
   dialled: Dialled,
   outcome: Connection | ConnectionError,
@@ -38,7 +38,7 @@ export interface ConnectorPorts {
   /** How long to suspend a destination after `failures` consecutive failures. */
   readonly waitAfter: (failures: number) => number;
   /** Records the result of a connection that was to use TLS. */
-  readonly noteSession?: NoteSession | undefined;
+  readonly noteSession?: RecordTlsSession | undefined;
   readonly now: () => number;
   readonly log: Log;
 }
@@ -95,9 +95,9 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
   /** Tries the servers in turn. Those in `plain` are tried without TLS, unless their domain requires it. */
   async function search(
     avoid: readonly string[],
-    plain: readonly string[],
-  ): Promise<ConnectedServer | { error: DialError; failed: Failed[] }> {
-    const failed: Failed[] = [];
+    plainTextServers: readonly string[],
+  ): Promise<ConnectedServer | { error: DialError; failed: FailedServer[] }> {
+    const failed: FailedServer[] = [];
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
         connectTimeoutMs: connectionSettings.connectTimeoutMs,
@@ -111,7 +111,10 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const server = serverOf(dialled);
       const level = levelFor(dialled.requirement, spec.tls);
       const isOptional = level === 'opportunistic';
-      const connection = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
+      const connection = await open(
+        dialled,
+        isOptional && plainTextServers.includes(server) ? 'none' : level,
+      );
       if (!(connection instanceof ConnectionError))
         return { connection, server, hasOthers: dialled.hasOthers === true };
       if (connection.code === ANCHOR_LEARNED) continue;
@@ -126,7 +129,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     const decisive =
       failed.find(({ mayFallBack }) => mayFallBack) ??
       failed.findLast(({ error }) => error.result.outcome === 'later') ??
-      (failed.at(-1) as Failed);
+      (failed.at(-1) as FailedServer);
     return { error: decisive.error, failed };
   }
 
@@ -135,16 +138,18 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       if (spec.notKnown) throw new DialError(localResult('later', '4.3.5', spec.notKnown));
       const first = await search(avoid, []);
       if ('connection' in first) return first;
-      const plain = first.failed
+      const plainTextServers = first.failed
         .filter(({ server, mayFallBack }) => mayFallBack && (noteFailedHandshake(server) || failedBefore()))
         .map(({ server }) => server);
-      if (plain.length === 0) throw first.error;
+      if (plainTextServers.length === 0) throw first.error;
       ports.log.warn(
-        { destination: spec.key, servers: plain, error: first.error.message },
+        { destination: spec.key, servers: plainTextServers, error: first.error.message },
         'TLS handshake failed again, falling back to plain text',
       );
-      const others = first.failed.map(({ server }) => server).filter((server) => !plain.includes(server));
-      const second = await search([...avoid, ...others], plain);
+      const others = first.failed
+        .map(({ server }) => server)
+        .filter((server) => !plainTextServers.includes(server));
+      const second = await search([...avoid, ...others], plainTextServers);
       if ('connection' in second) return second;
       throw second.error;
     },
@@ -155,7 +160,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
   };
 }
 
-interface Failed {
+interface FailedServer {
   readonly server: string;
   readonly error: DialError;
   /** Its handshake failed, and nothing requires TLS. */
@@ -179,7 +184,7 @@ function requireTlsFailure(error: ConnectionError): DialError {
  * Counts connections to other domains' MX hosts for TLS reports (RFC 8460 §4.2, §4.3). Hosts from the mailer table are
  * excluded.
  */
-export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteSession {
+export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): RecordTlsSession {
   return ({ target, ignoresDemands }, { requirement, hostname, address, from = '' }, outcome) => {
     if (target.kind !== 'mx' || ignoresDemands) return;
     const fault =

@@ -135,7 +135,7 @@ export function mxRecords(
   return {
     async resolveRecords(name, type) {
       if (type !== 'MX') return usableAddresses(name, type);
-      const found = best((await lookUp(name, type)) as MxRecord[]);
+      const found = mostPreferred((await lookUp(name, type)) as MxRecord[]);
       if (found.length === 0) await preferredToSelf([{ exchange: name }]);
       const records = await preferredToSelf(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
@@ -160,7 +160,7 @@ export function mxRecords(
 
 const normalised = (host: string): string => host.toLowerCase().replace(/\.$/, '');
 
-function best(records: readonly MxRecord[]): MxRecord[] {
+function mostPreferred(records: readonly MxRecord[]): MxRecord[] {
   return records.toSorted((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
 }
 

@@ -17,7 +17,7 @@ const IDLE_KEEP_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts
 const MESSAGES_PER_CONNECTION_MAX = 1000; // Reconnecting lets a load balancer rebalance.
 const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for reusing a connection.
 const SERVERS_MAX = 5; // Per message and attempt, like Postfix's smtp_mx_address_limit.
-const SERVERS_FEW = 2; // When other servers will probably give the same reply, like Postfix's smtp_mx_session_limit.
+const SERVERS_REDUCED_MAX = 2; // When other servers will probably give the same reply, like Postfix's smtp_mx_session_limit.
 const WAITING_MAX = 2000; // Jobs in memory, a few MB. The rest wait on disk.
 const WAITING_SLOW_MAX = 100; // For a rate-limited destination, so that operators can see the backlog on disk.
 const PROBES_MAX = 10; // Messages that probe whether a failed destination is back.
@@ -184,14 +184,14 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     for (const job of waiting.splice(0)) job.unreachable(result, suspended.untilMs);
   }
 
-  async function transmit(at: ConnectedServer, fresh: boolean, isCounted: boolean): Promise<void> {
+  async function transmit(at: ConnectedServer, isNewConnection: boolean, isCounted: boolean): Promise<void> {
     const { connection } = at;
     for (let isFirst = true; ; isFirst = false) {
       const needsRateToken = !(isFirst && isCounted);
       const job = mayStart(!needsRateToken) ? nextJob() : undefined;
       if (job === undefined) break;
       if (needsRateToken) limits.begins();
-      const result = await job.run(slotAt(at, fresh && isFirst, 1));
+      const result = await job.run(slotAt(at, isNewConnection && isFirst, 1));
       if (result === 'again') waiting.unshift(job);
       if (result === 'next') {
         quit(connection);
@@ -207,7 +207,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       }
     }
     if (!connection.usable) live.delete(connection);
-    if (live.has(connection)) keep(at);
+    if (live.has(connection)) cacheConnection(at);
     pump();
   }
 
@@ -223,7 +223,9 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
           !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
         const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
-        return hasOthers && !spec.webmail && nth < (isShared || mayBeDelivered ? SERVERS_FEW : SERVERS_MAX);
+        return (
+          hasOthers && !spec.webmail && nth < (isShared || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
+        );
       },
     };
   }
@@ -241,9 +243,9 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       const at = await connect(tried, () => job.failedHandshake);
       redialling -= 1;
       if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
-      const isWanted = failingOver.delete(job);
-      if (!isWanted || at instanceof DialError || !ports.mayCarry() || !job.mayRun()) {
-        if (isWanted) job.withdrawn();
+      const isStillQueued = failingOver.delete(job);
+      if (!isStillQueued || at instanceof DialError || !ports.mayCarry() || !job.mayRun()) {
+        if (isStillQueued) job.withdrawn();
         end = 'done';
       } else {
         const run = job.run(slotAt(at, true, tried.length + 1));
@@ -262,7 +264,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     if (connection.usable) connection.quit();
   }
 
-  function keep(at: ConnectedServer): void {
+  function cacheConnection(at: ConnectedServer): void {
     if (stopped) {
       at.connection.quit();
       return;

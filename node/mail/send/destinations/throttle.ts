@@ -42,24 +42,24 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
   let limit = ceiling;
   let successes = 0;
   /** The interval imposed by throttling replies. */
-  let slowMs = 0;
-  let freeAtMs = 0;
-  let reactedUntilMs = -REMEMBERED_MS;
+  let penaltyMs = 0;
+  let nextSendAtMs = 0;
+  let cooldownUntilMs = -REMEMBERED_MS;
 
-  const gap = (): number => Math.max(gapMs, slowMs);
+  const gap = (): number => Math.max(gapMs, penaltyMs);
 
   function slowDown(): void {
     // Concurrent connections get the same reply, so react only once.
-    if (now() < reactedUntilMs && reactedUntilMs - now() <= SLOW_MAX_MS) return;
+    if (now() < cooldownUntilMs && cooldownUntilMs - now() <= SLOW_MAX_MS) return;
     limit = Math.max(1, Math.floor(limit / 2));
-    slowMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, slowMs * 2));
-    freeAtMs = now() + slowMs + TICK_MS;
-    reactedUntilMs = now() + slowMs;
+    penaltyMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, penaltyMs * 2));
+    nextSendAtMs = now() + penaltyMs + TICK_MS;
+    cooldownUntilMs = now() + penaltyMs;
     successes = 0;
   }
 
   function onSuccess(): void {
-    slowMs = slowMs <= SLOW_FIRST_MS ? 0 : slowMs / 2;
+    penaltyMs = penaltyMs <= SLOW_FIRST_MS ? 0 : penaltyMs / 2;
     if (++successes < RAISE_AFTER) return;
     successes = 0;
     limit = Math.min(ceiling, limit + 1);
@@ -73,16 +73,16 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
       return gap() > 0;
     },
     get isAtRest() {
-      return now() >= Math.max(freeAtMs, reactedUntilMs + REMEMBERED_MS);
+      return now() >= Math.max(nextSendAtMs, cooldownUntilMs + REMEMBERED_MS);
     },
     mayBegin() {
       if (gap() === 0) return true;
       // A clock that was set back must not stall delivery.
-      freeAtMs = Math.min(freeAtMs, now() + gap() + TICK_MS);
-      return now() >= freeAtMs - TICK_MS;
+      nextSendAtMs = Math.min(nextSendAtMs, now() + gap() + TICK_MS);
+      return now() >= nextSendAtMs - TICK_MS;
     },
     begins() {
-      if (gap() > 0) freeAtMs = Math.max(freeAtMs, now()) + gap();
+      if (gap() > 0) nextSendAtMs = Math.max(nextSendAtMs, now()) + gap();
     },
     onResults(results) {
       if (results.some(isThrottling)) slowDown();

@@ -29,11 +29,11 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 export type OpenBox = (sealedKey: Uint8Array) => Promise<Uint8Array>;
 
 /** O_SYNC, because the permission model forbids fsync on a descriptor (node/platform/config/permission-arguments.ts). */
-const DURABLY = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
+const SYNC_WRITE_FLAGS = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
 
 function writeOnce(path: string, bytes: Uint8Array, mode: number): void {
   const tempPath = `${path}.tmp`;
-  const fd = openSync(tempPath, DURABLY, mode);
+  const fd = openSync(tempPath, SYNC_WRITE_FLAGS, mode);
   try {
     writeFileSync(fd, bytes); // Unlike `writeSync`, this never stops after a partial write.
   } finally {

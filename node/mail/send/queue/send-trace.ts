@@ -1,5 +1,5 @@
 /** The trace records of `send`, shown in the admin UI and the CLI. */
-import type { Proof } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { PeerAuthentication } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 
 export interface SendTraceRecord {
   readonly atMs: number;
@@ -14,7 +14,7 @@ export interface SendTraceRecord {
   /** The protocol and cipher; null if unencrypted. */
   readonly tls: string | null;
   /** How the next hop was authenticated, if it was. */
-  readonly proof?: Proof;
+  readonly proof?: PeerAuthentication;
   readonly attempts: number;
   /** The operator who gave the command, if any. */
   readonly by?: string;

@@ -24,7 +24,7 @@ import {
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
 
 /** A minute at full load, which is the longest span that the pipeline could repeat. */
-const GONE_IDS_MAX = 50_000;
+const FINISHED_IDS_MAX = 50_000;
 const COMPACT_LINES_MIN = 100_000; // Compaction writes a few MB, and a shorter file is small anyway.
 const FULL_DISK_WAIT_MS = 1000;
 const WRITE_CHARS = 512 * 1024; // Compaction yields to the event loop after each piece of this size.
@@ -85,7 +85,7 @@ function deferredMessageOf(state: QueuedState, line: string, deadlineOf: Deadlin
 /** `sizeBytes` is the end of the last complete line. */
 function load(path: string, log: Log, deadlineOf: DeadlineOf) {
   const waiting = new Map<string, DeferredMessage>();
-  const left = new Set<string>();
+  const finishedIds = new Set<string>();
   let lines = 0;
   let sizeBytes = 0;
   for (const { text, endsAt } of journalLines(path)) {
@@ -95,11 +95,11 @@ function load(path: string, log: Log, deadlineOf: DeadlineOf) {
     if (line === null) log.error({ endsAt }, 'damaged line in the queue journal');
     else if ('gone' in line) {
       waiting.delete(line.gone);
-      left.add(line.gone);
-    } else if ('forgotten' in line) left.delete(line.forgotten);
+      finishedIds.add(line.gone);
+    } else if ('forgotten' in line) finishedIds.delete(line.forgotten);
     else waiting.set(line.queueId, deferredMessageOf(line, text, deadlineOf));
   }
-  return { waiting, left, lines, sizeBytes };
+  return { waiting, left: finishedIds, lines, sizeBytes };
 }
 
 export async function openStateJournal(
@@ -110,14 +110,14 @@ export async function openStateJournal(
 ): Promise<StateJournal> {
   mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
-  const { waiting, left, lines, sizeBytes } = load(path, log, deadlineOf);
+  const { waiting, left: finishedIds, lines, sizeBytes } = load(path, log, deadlineOf);
   let file = await open(path, 'a', FILE_MODE);
   await file.truncate(sizeBytes); // A torn last line was never acknowledged.
   await syncNamesIn(layout.queueState);
   let fileBytes = sizeBytes;
   let fileLines = lines;
   /** This many ids of finished messages do not count as stale. */
-  let finishedIdsRetained = GONE_IDS_MAX;
+  let finishedIdsRetained = FINISHED_IDS_MAX;
   let batch: string[] = [];
   let waiters: (() => void)[] = [];
   let running: Promise<void> | null = null;
@@ -145,7 +145,7 @@ export async function openStateJournal(
       try {
         await commit(lines);
         for (const resolve of committed) resolve();
-        const needed = waiting.size + Math.min(left.size, finishedIdsRetained);
+        const needed = waiting.size + Math.min(finishedIds.size, finishedIdsRetained);
         if (fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await compact();
       } catch (error) {
         broken = true;
@@ -180,11 +180,11 @@ export async function openStateJournal(
   async function compact(): Promise<void> {
     await syncNamesIn(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
     const referenced = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
-    for (const id of left) {
-      if (left.size <= GONE_IDS_MAX) break;
-      if (!referenced.has(id)) left.delete(id);
+    for (const id of finishedIds) {
+      if (finishedIds.size <= FINISHED_IDS_MAX) break;
+      if (!referenced.has(id)) finishedIds.delete(id);
     }
-    finishedIdsRetained = Math.max(GONE_IDS_MAX, left.size);
+    finishedIdsRetained = Math.max(FINISHED_IDS_MAX, finishedIds.size);
     const tempPath = `${path}.tmp`;
     const next = await open(tempPath, 'w', FILE_MODE);
     let written: { bytes: number; lines: number };
@@ -206,13 +206,13 @@ export async function openStateJournal(
   }
 
   function* currentLines(): Generator<string> {
-    for (const id of left) yield JSON.stringify({ gone: id });
+    for (const id of finishedIds) yield JSON.stringify({ gone: id });
     for (const mail of waiting.values()) yield mail.line;
   }
 
   return {
     waiting,
-    hasLeft: (queueId) => left.has(queueId),
+    hasLeft: (queueId) => finishedIds.has(queueId),
     put(state) {
       const line = JSON.stringify(state);
       waiting.set(state.queueId, deferredMessageOf(state, line, deadlineOf));
@@ -220,12 +220,12 @@ export async function openStateJournal(
     },
     gone(queueId) {
       waiting.delete(queueId);
-      left.add(queueId);
+      finishedIds.add(queueId);
       return append(JSON.stringify({ gone: queueId }));
     },
     async forget(queueIds) {
       await syncNamesIn(layout.queueReady); // The removal of their old files must be durable first.
-      for (const queueId of queueIds) left.delete(queueId);
+      for (const queueId of queueIds) finishedIds.delete(queueId);
       await Promise.all(queueIds.map((forgotten) => append(JSON.stringify({ forgotten }))));
     },
     get writable() {

@@ -16,7 +16,7 @@ import {
 } from 'node:tls';
 import { LRUCache } from 'lru-cache';
 import { TLSA_MISMATCH } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { type DaneRequirement, MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type DaneRequirement, MODERN_TLS } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import {
   certificateIn,
   DANE_EE,
@@ -65,7 +65,7 @@ export function daneChecks(): DaneChecks {
     const ca = caRecords.flatMap((record) => anchorOf(record)?.toString() ?? []);
     return {
       options: {
-        secureContext: createSecureContext({ ...MODERN, ca, allowPartialTrustChain: true }),
+        secureContext: createSecureContext({ ...MODERN_TLS, ca, allowPartialTrustChain: true }),
         rejectUnauthorized: false, // `verdictOn` decides instead.
         checkServerIdentity: (_host, certificate) => identityFault(names, certificate),
       },

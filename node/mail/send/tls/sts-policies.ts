@@ -16,12 +16,12 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLICIES_MAX = 20_000; // A few MB.
-const USE_NOTED_MS = 86_400_000; // More frequent updates are not worth a write.
+const USE_UPDATE_INTERVAL_MS = 86_400_000; // More frequent updates are not worth a write.
 
 const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
 const FETCH_AGAIN_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
 const RENEW_MS = 86_400_000; // §3.3: refreshed daily, so that it never expires in the cache.
-const USED_MS = 30 * 86_400_000; // Unused policies are not refreshed. The next message fetches them again.
+const UNUSED_AFTER_MS = 30 * 86_400_000; // Unused policies are not refreshed. The next message fetches them again.
 const FAILURES_MAX = 20_000;
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)*$/i;
 
@@ -54,13 +54,13 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its max_age.
 
   async function current(domain: string): Promise<StoredPolicy | null> {
-    const known = cache.valid(domain);
-    if (known) cache.use(domain);
+    const cached = cache.valid(domain);
+    if (cached) cache.use(domain);
     const id = await announcedId(domain);
-    if (id === null) return known;
-    if (known?.id !== id) return (await fetchPolicy(domain, id)) ?? known;
-    if (isOld(known)) void fetchPolicy(domain, id);
-    return known;
+    if (id === null) return cached;
+    if (cached?.id !== id) return (await fetchPolicy(domain, id)) ?? cached;
+    if (isOld(cached)) void fetchPolicy(domain, id);
+    return cached;
   }
 
   const announcedId = (domain: string): Promise<string | null> =>
@@ -100,7 +100,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     },
     async renew() {
       for (const [domain, policy] of cache.all()) {
-        if (!isOld(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= USED_MS) continue;
+        if (!isOld(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS) continue;
         const id = await announcedId(domain);
         if (id !== null) await fetchPolicy(domain, id);
       }
@@ -143,8 +143,8 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
   const cache = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
 
   function valid(domain: string): StoredPolicy | null {
-    const known = cache.get(domain);
-    return known && now() < known.fetchedAtMs + known.maxAgeS * 1000 ? known : null;
+    const cached = cache.get(domain);
+    return cached && now() < cached.fetchedAtMs + cached.maxAgeS * 1000 ? cached : null;
   }
 
   function put(domain: string, policy: StoredPolicy): void {
@@ -168,9 +168,9 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
     valid,
     put,
     use(domain) {
-      const known = cache.get(domain);
-      if (known && now() - (known.usedAtMs ?? known.fetchedAtMs) >= USE_NOTED_MS)
-        put(domain, { ...known, usedAtMs: now() });
+      const cached = cache.get(domain);
+      if (cached && now() - (cached.usedAtMs ?? cached.fetchedAtMs) >= USE_UPDATE_INTERVAL_MS)
+        put(domain, { ...cached, usedAtMs: now() });
     },
     all: () => [...cache],
   };

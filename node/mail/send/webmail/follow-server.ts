@@ -39,7 +39,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   const client = serverClient(route, dial);
   let shared = first;
   /** The state that the server has; null if it must be sent again. */
-  let known: SharedState | null = null;
+  let serverState: SharedState | null = null;
   /** The items whose receipt has been acknowledged to the server. */
   const acknowledged = new Set<string>();
   let stopped = false;
@@ -47,10 +47,10 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
 
   async function register(): Promise<void> {
     const next = shared;
-    if (known === null)
+    if (serverState === null)
       await client.send('POST', '/pair', { secret: route.secret, owner: ownerOf(next.settings) });
-    if (!isSame(known?.settings, next.settings)) await client.send('PUT', '/settings', next.settings);
-    known = next;
+    if (!isSame(serverState?.settings, next.settings)) await client.send('PUT', '/settings', next.settings);
+    serverState = next;
   }
 
   async function fetchItem(name: string): Promise<void> {
@@ -92,7 +92,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
 
   async function pollServer(onResponse: () => void): Promise<void> {
     for (let cursor = ''; !stopped; ) {
-      if (known !== shared) await register();
+      if (serverState !== shared) await register();
       const query = new URLSearchParams({ gateway, mark: cursor });
       const response = await client.call('GET', `/news?${query}`, pollResponseSchema);
       if (stopped) return;
@@ -112,7 +112,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
         });
       } catch (error) {
         if (stopped) return;
-        known = null;
+        serverState = null;
         onError(error instanceof ServerError ? error : new ServerError('other', (error as Error).message));
         await new Promise<void>((resolve) => {
           const timer = setTimeout(resolve, waitMs);
@@ -136,7 +136,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
     client,
     update(next) {
       shared = next;
-      if (known !== null) inBackground(register);
+      if (serverState !== null) inBackground(register);
     },
     ended: (name) => inBackground(() => fetchItem(name)),
     async stop() {

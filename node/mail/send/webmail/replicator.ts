@@ -34,7 +34,7 @@ export function createReplicator(ports: {
   const { gateway, now, onChange, log } = ports;
   const online = new Map<string, OnlineServer>();
   /** For each pair of servers, the last change of the source that the target has. */
-  const done = new Map<string, string>();
+  const replicatedUpTo = new Map<string, string>();
   /** The same for failed sign-ins. */
   const failureCursors = new Map<string, string>();
   const behind = new Map<string, number>();
@@ -50,7 +50,8 @@ export function createReplicator(ports: {
     [...online.values()].flatMap((from) =>
       [...online.values()]
         .filter(
-          (to) => to !== from && (done.get(pairOf(from, to)) !== versionOf(from) || to.response.lost > 0),
+          (to) =>
+            to !== from && (replicatedUpTo.get(pairOf(from, to)) !== versionOf(from) || to.response.lost > 0),
         )
         .map((to): [OnlineServer, OnlineServer] => [from, to]),
     );
@@ -67,7 +68,7 @@ export function createReplicator(ports: {
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
       const { hasLease, last } = await copyMailboxes(from.client, to.client, gateway);
-      if (hasLease) done.set(pairOf(from, to), `${from.response.store} ${last}`);
+      if (hasLease) replicatedUpTo.set(pairOf(from, to), `${from.response.store} ${last}`);
       if (behind.delete(name)) onChange();
       if (hasLease) await copyFailures(from, to);
     } catch (error) {
@@ -139,9 +140,9 @@ export function createReplicator(ports: {
 
 const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
 const changesSchema = z.object({ changes: z.array(rowSchema.extend({ number: z.number() })) });
-const copyingSchema = z.object({ granted: z.boolean(), store: z.string().max(40), last: z.number() });
-const seenSchema = z.object({ number: z.number() });
-const wantedSchema = z.object({ wanted: z.array(z.string().max(400)) });
+const leaseSchema = z.object({ granted: z.boolean(), store: z.string().max(40), last: z.number() });
+const positionSchema = z.object({ number: z.number() });
+const requestedKeysSchema = z.object({ wanted: z.array(z.string().max(400)) });
 /** An older server sends no `mark` and returns all entries each time. */
 const failedSchema = z
   .object({ failures: z.array(z.unknown()), right: z.object({}).loose(), mark: z.string().default('') })
@@ -163,10 +164,10 @@ interface CopiedUntil {
  * `ServerError`.
  */
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
-  const acquireLease = () => from.call('POST', '/copying', copyingSchema, { holder });
+  const acquireLease = () => from.call('POST', '/copying', leaseSchema, { holder });
   const { granted, store, last } = await acquireLease();
   if (!granted) return { hasLease: false, last };
-  let { number } = await to.call('GET', `/seen/${store}`, seenSchema);
+  let { number } = await to.call('GET', `/seen/${store}`, positionSchema);
   while (number < last) {
     const { changes } = await from.call('GET', `/changes?after=${number}`, changesSchema);
     const newest = changes.at(-1);
@@ -199,7 +200,7 @@ async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> 
 }
 
 async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
-  const { wanted: requestedKeys } = await to.call('POST', '/rows', wantedSchema, { rows });
+  const { wanted: requestedKeys } = await to.call('POST', '/rows', requestedKeysSchema, { rows });
   const missingKeys = new Set(requestedKeys);
   const missing = rows.filter(({ key }) => missingKeys.has(key));
   await copyContents(from, to, missing);

@@ -15,8 +15,8 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 
 const SUFFIX = '.sgf';
-const ENDED = /^(.+)\.sgf\.(taken|refused)$/;
-const REFUSED_KEPT_MS = 30 * 86_400_000;
+const FINISHED_FILE = /^(.+)\.sgf\.(taken|refused)$/;
+const REJECTED_RETENTION_MS = 30 * 86_400_000;
 const IMPORTED_RETENTION_MS = 60_000; // A server's latest response may be out of date.
 
 export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused';
@@ -33,7 +33,7 @@ export interface SubmissionsFolder {
 }
 
 /** The item's name if the file is marked as imported or rejected; otherwise null. */
-export const finishedSubmission = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
+export const finishedSubmission = (file: string): string | null => FINISHED_FILE.exec(file)?.[1] ?? null;
 
 export async function openSubmissionsFolder(folder: string): Promise<SubmissionsFolder> {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -67,12 +67,14 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
     tidy(isListed, nowMs) {
       let refused = 0;
       for (const file of readdirSync(folder)) {
-        const [, name = '', state] = ENDED.exec(file) ?? [];
+        const [, name = '', state] = FINISHED_FILE.exec(file) ?? [];
         if (state === undefined) continue;
         const path = join(folder, file);
         const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
         const isExpired =
-          state === 'taken' ? !isListed(name) && ageMs > IMPORTED_RETENTION_MS : ageMs > REFUSED_KEPT_MS;
+          state === 'taken'
+            ? !isListed(name) && ageMs > IMPORTED_RETENTION_MS
+            : ageMs > REJECTED_RETENTION_MS;
         if (isExpired) rmSync(path, { force: true });
         else if (state === 'refused') refused += 1;
       }

@@ -10,8 +10,8 @@ import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
 
 /** For opportunistic TLS, any version is better than plain text. Other levels need TLS 1.3, or 1.2 with AEAD. */
-const LEGACY = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
-export const MODERN = {
+const LEGACY_TLS = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
+export const MODERN_TLS = {
   minVersion: 'TLSv1.2',
   ciphers:
     'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM',
@@ -38,7 +38,7 @@ export type TlsRequirement =
 export const NO_REQUIREMENT: TlsRequirement = { kind: 'none' };
 
 /** How the peer's certificate was authenticated. The first two also authenticate the host name. */
-export type Proof = 'dane' | 'mta-sts' | 'certificate';
+export type PeerAuthentication = 'dane' | 'mta-sts' | 'certificate';
 
 /** The effective TLS level. A domain's requirement can only raise the route's level. */
 export function levelFor(requirement: TlsRequirement, route: TlsLevel): TlsLevel {
@@ -48,7 +48,10 @@ export function levelFor(requirement: TlsRequirement, route: TlsLevel): TlsLevel
 }
 
 /** How a connection that succeeded at this level was authenticated. */
-export function proofOf(requirement: TlsRequirement, level: TlsLevel): Proof | null {
+export function peerAuthenticationOf(
+  requirement: TlsRequirement,
+  level: TlsLevel,
+): PeerAuthentication | null {
   if (requirement.kind === 'dane' && requirement.usable.length > 0) return 'dane';
   if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'mta-sts';
   return level === 'verified' ? 'certificate' : null;
@@ -69,12 +72,12 @@ export function tlsLevels(caFile: string | null): TlsOptionsOf {
   function make(level: TlsLevel): ConnectionOptions {
     if (level === 'none') return {};
     if (level === 'mandatory')
-      return { secureContext: createSecureContext(MODERN), rejectUnauthorized: false };
+      return { secureContext: createSecureContext(MODERN_TLS), rejectUnauthorized: false };
     const ca = [...getCACertificates('default'), ...extraCas];
     // The certificate is verified for TLS reports, but always accepted.
     if (level === 'opportunistic')
-      return { secureContext: createSecureContext({ ...LEGACY, ca }), rejectUnauthorized: false };
-    return { secureContext: createSecureContext({ ...MODERN, ca }), rejectUnauthorized: true };
+      return { secureContext: createSecureContext({ ...LEGACY_TLS, ca }), rejectUnauthorized: false };
+    return { secureContext: createSecureContext({ ...MODERN_TLS, ca }), rejectUnauthorized: true };
   }
 
   return (level) => {

@@ -15,7 +15,7 @@ import { openPolicyStore } from '#node/mail/send/tls/sts-policies.ts';
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import {
   levelFor,
-  proofOf,
+  peerAuthenticationOf,
   type TlsLevel,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -222,7 +222,7 @@ function describeHost(host: string, requirement: TlsRequirement | Error | null, 
     return { host, safety: 'closed', by: '', tlsa: [], problem };
   }
   const level = levelFor(requirement, route);
-  const authentication = proofOf(requirement, level);
+  const authentication = peerAuthenticationOf(requirement, level);
   return {
     host,
     safety:

@@ -18,7 +18,7 @@ import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
+import { claimedResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
@@ -103,7 +103,7 @@ export async function dryRunMessage(
   const found = await classify(parsed.mail, dryRunRuleSets(tried, callMain), (addresses) =>
     callMain('people', { addresses }),
   );
-  const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
+  const results = mail.zone === 'outside' ? claimedResults(parsed.mail.entity.header, hostname) : null;
   const classified = results ? { ...found, mail: withResults(found.mail, results) } : found;
   const ruleSetFor = (recipient: string): CompiledRuleSet => classified.policyOf(recipient).book;
   const { facts, recipientFacts } = classified.mail;

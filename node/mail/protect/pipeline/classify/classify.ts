@@ -28,9 +28,9 @@ export async function classifyWithKeys(
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const name = { spoolId: parsed.header.spoolId, messageId };
   const { mayHaveChanged, failed } = await findKeys(neededKeys, name, Date.now(), callMain);
-  const known = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers) : first;
+  const current = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers) : first;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
-  return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };
+  return { ...current, mail: withFailedLookups(current.mail, failed, allowsUnencrypted) };
 }
 
 const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>

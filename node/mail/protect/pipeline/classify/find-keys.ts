@@ -103,14 +103,14 @@ async function readOpenPgp(
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
-      const ours = known.find((item) => item.fingerprint === fingerprint);
+      const storedKey = known.find((item) => item.fingerprint === fingerprint);
       // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
       // only.
-      const accepted = ours
-        ? await mergeKey(ours.publicKey, publicKey, atMs)
+      const accepted = storedKey
+        ? await mergeKey(storedKey.publicKey, publicKey, atMs)
         : keyOfAddress(publicKey, address);
       const key = accepted && (await describeKey(accepted, atMs));
-      if (key && (ours || isUsable(key))) found.push(foundKeyOf(key));
+      if (key && (storedKey || isUsable(key))) found.push(foundKeyOf(key));
     }
   }
   return found;

@@ -15,7 +15,7 @@ import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { wellFormed } from '../content/content.ts';
-import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
+import { filesAndContainers, hasWinmail, unpacked } from '../content/winmail.ts';
 import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 
 /** Queries the directories for these addresses. The next facts response includes the results. */
@@ -43,35 +43,38 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     receivedAtMs: header.session.receivedAtMs,
   };
   const envelopeRecipients = header.envelope.recipients.map((r) => r.address);
-  let others: readonly string[] = [];
+  let ruleAddresses: readonly string[] = [];
   const lookedUp = new Set<string>();
   // Usually one pass. More are needed for addresses that only the rules mention, and for directory lookups.
   for (;;) {
-    const known = await requestFacts({ ...request, recipients: [...envelopeRecipients, ...others] });
-    const commands = effectiveCommands(known.policy.book.book.commands);
-    const classified = classifyMail(inspected, known.facts, commands);
+    const policyContext = await requestFacts({
+      ...request,
+      recipients: [...envelopeRecipients, ...ruleAddresses],
+    });
+    const commands = effectiveCommands(policyContext.policy.book.book.commands);
+    const classified = classifyMail(inspected, policyContext.facts, commands);
     const { recipientFacts } = classified;
-    const ruleSetFor: RuleSetFor = (address) => known.policyOf(address).book;
+    const ruleSetFor: RuleSetFor = (address) => policyContext.policyOf(address).book;
     const required = collectAddresses(classified, ruleSetFor, requiredDirectoryLookups);
-    const people = required.filter((address) => !lookedUp.has(address));
-    if (people.length > 0) {
-      for (const address of people) lookedUp.add(address);
-      await lookUpUsers(people);
+    const toLookUp = required.filter((address) => !lookedUp.has(address));
+    if (toLookUp.length > 0) {
+      for (const address of toLookUp) lookedUp.add(address);
+      await lookUpUsers(toLookUp);
       continue;
     }
-    const named = collectAddresses(classified, ruleSetFor, referencedAddresses);
-    const missing = named.filter((address) => !recipientFacts.has(address));
+    const referenced = collectAddresses(classified, ruleSetFor, referencedAddresses);
+    const missing = referenced.filter((address) => !recipientFacts.has(address));
     if (missing.length > 0) {
-      others = [...others, ...missing];
+      ruleAddresses = [...ruleAddresses, ...missing];
       continue;
     }
-    const files = inspected === repaired ? classified.facts.attachments : filesAndPackages(repaired);
+    const files = inspected === repaired ? classified.facts.attachments : filesAndContainers(repaired);
     const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
     const attachments = [...files, ...hidden];
     const isCalendar = classified.facts.isCalendar && hidden.length === 0;
     // Keep the original bytes, so that an untouched message leaves unmodified.
     const mail = { ...classified, facts: { ...classified.facts, attachments, isCalendar }, octets, entity };
-    return { ...known, mail };
+    return { ...policyContext, mail };
   }
 }
 
@@ -101,8 +104,8 @@ export function keysToFind(mail: ClassifiedMail, ruleSetFor: RuleSetFor): Map<st
   const neededKeys = new Map<string, readonly SignMethod[]>();
   if (header.portalCopy) return neededKeys;
   const envelopeRecipients = header.envelope.recipients.map(({ address }) => address);
-  const forwarded = collectAddresses(mail, ruleSetFor, (book, mailFacts, recipient, past) =>
-    referencedAddresses(book, mailFacts, recipient, past, ['forward']),
+  const forwarded = collectAddresses(mail, ruleSetFor, (book, mailFacts, recipient, pastRules) =>
+    referencedAddresses(book, mailFacts, recipient, pastRules, ['forward']),
   );
   for (const address of new Set([...envelopeRecipients, ...forwarded])) {
     const recipient = recipientFacts.get(address);

@@ -14,22 +14,22 @@ import type {
   SentRuleSet,
 } from '../contracts/requests.ts';
 
-type PolicyContext = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
+type RuleSetsByPosition = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
 
 export function ruleSetCache(callMain: CallMain): RequestFacts<PolicySnapshot> {
-  let latest: PolicyContext = new Map();
+  let latest: RuleSetsByPosition = new Map();
   let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
   return async (request) => {
     // Take a snapshot: another message may update the cache while this request is in flight.
-    const known = latest;
+    const cached = latest;
     const { domainOwners, ownersEdition } = latestOwners;
-    const response = await callMain('facts', { ...request, ruleBooks: [...known.keys()], ownersEdition });
+    const response = await callMain('facts', { ...request, ruleBooks: [...cached.keys()], ownersEdition });
     const facts = response.ownersEdition === ownersEdition ? { ...response, domainOwners } : response;
     latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
     const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
     if (sent.size > 0) latest = withNewer(latest, sent);
     const policyAt = (position: string): PolicySnapshot => {
-      const found = sent.get(position) ?? known.get(position);
+      const found = sent.get(position) ?? cached.get(position);
       if (!found) throw new Error('facts and rule set are from different log positions');
       return found;
     };
@@ -43,9 +43,9 @@ export function ruleSetCache(callMain: CallMain): RequestFacts<PolicySnapshot> {
 }
 
 /** Keeps only the newest rule set of each owner. */
-function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
+function withNewer(cached: RuleSetsByPosition, sent: RuleSetsByPosition): RuleSetsByPosition {
   const replaced = new Set([...sent.values()].map(({ owner }) => owner));
-  return new Map([...[...known].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
+  return new Map([...[...cached].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
 }
 
 function snapshotOf({ owner, position, book }: SentRuleSet): PolicySnapshot & Pick<SentRuleSet, 'owner'> {

@@ -112,15 +112,16 @@ export function containsMarkup(entity: MimeEntity): boolean {
  * Lists the outermost parts that are still protected. `why` is the common reason, if known. The original message in a
  * report (RFC 6522 §3) is excluded: the recipient wrote it, and it was protected for someone else.
  */
-export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['why']): LeftClosed[] {
+export function stillProtectedParts({ octets, entity }: MailContent, why?: LeftClosed['why']): LeftClosed[] {
   const found: LeftClosed[] = [];
   const hasMarkup = containsMarkup(entity);
-  const collect = (part: MimeEntity, inMail: boolean): void => {
+  const collect = (part: MimeEntity, inAttachedMessage: boolean): void => {
     const protection = protectedPart({ octets, entity: part });
     if (protection === null) {
       const isMail = isMessage(part);
       const isReport = part.contentType.value === 'multipart/report';
-      for (const child of part.children) if (!isReport || !isMessage(child)) collect(child, inMail || isMail);
+      for (const child of part.children)
+        if (!isReport || !isMessage(child)) collect(child, inAttachedMessage || isMail);
       return;
     }
     const { what, form } = protection;
@@ -128,7 +129,7 @@ export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['
     const defaultReason = hasMarkup && what === 'encrypted' && form !== 'file' ? 'beside-html' : 'form';
     found.push({
       what,
-      why: inMail ? 'attached-mail' : form === 'html' ? 'in-html' : (why ?? defaultReason),
+      why: inAttachedMessage ? 'attached-mail' : form === 'html' ? 'in-html' : (why ?? defaultReason),
     });
   };
   collect(entity, false);

@@ -16,7 +16,7 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, type MailContent } from './content.ts';
 import { protectedPart } from './protected-part.ts';
 
-interface Unpacked {
+interface UnpackResult {
   readonly mail: MailContent;
   /** For the trace: what happened to each `winmail.dat`, or why it was kept. */
   readonly notes: readonly string[];
@@ -25,17 +25,17 @@ interface Unpacked {
 }
 
 /** Cached, because the rules and every copy of the message need the same result. */
-const cache = new WeakMap<MimeEntity, Unpacked>();
+const cache = new WeakMap<MimeEntity, UnpackResult>();
 
 /** Returns the message unchanged if it has no `winmail.dat`. */
-export function unpacked(mail: MailContent): Unpacked {
+export function unpacked(mail: MailContent): UnpackResult {
   const found = cache.get(mail.entity) ?? unpack(mail, false);
   cache.set(mail.entity, found);
   return found;
 }
 
 /** For delivery. The rules use `unpacked`, because any sender can claim that a `winmail.dat` was unpacked. */
-export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'> {
+export function unpackedOnce(mail: MailContent): Pick<UnpackResult, 'mail' | 'notes'> {
   if (!isAlreadyUnpacked(mail.entity)) return unpacked(mail);
   const { octets, entity } = mail;
   return {
@@ -50,15 +50,16 @@ export function unpackedForPdf(version: MailContent & Pick<Version, 'unpacked'>)
   return version.unpacked || isAlreadyUnpacked(entity) ? { octets, entity } : unpack(version, true).mail;
 }
 
-function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unpacked {
+function unpack({ octets, entity }: MailContent, insideSignatures: boolean): UnpackResult {
   const mail = { octets, entity };
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
   const result = unpackMail(octets, entity, { newBoundary, mediaTypeOf, insideSignatures });
   if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnread: result !== null };
-  const read = entityOf(result.octets);
-  if (!read) return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
+  const parsed = entityOf(result.octets);
+  if (!parsed)
+    return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
   const { outlookOnly, notes, hasUnread } = result;
-  return { mail: { ...read, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread };
+  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
@@ -69,12 +70,12 @@ export function withoutWrapping<M extends MailContent>(mail: M): M {
 }
 
 /** Lists both the files and their containers, because rules can match either. */
-export function filesAndPackages(packed: MailContent): MailFacts['attachments'] {
+export function filesAndContainers(packed: MailContent): MailFacts['attachments'] {
   const { mail, hasUnread } = unpacked(packed).hasUnread ? unpack(packed, true) : unpacked(packed);
-  const packagesIn = ({ entity }: MailContent): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
+  const containersIn = ({ entity }: MailContent): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
   return [
-    ...attachmentFactsOf(mail.octets, mail.entity, new Set(packagesIn(mail))),
-    ...packagesIn(packed).map((file) => ({
+    ...attachmentFactsOf(mail.octets, mail.entity, new Set(containersIn(mail))),
+    ...containersIn(packed).map((file) => ({
       name: fileNameOf(file),
       type: file.contentType.value,
       isPackage: true,

@@ -15,7 +15,7 @@ import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bun
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { MailContent } from '../content/content.ts';
-import type { OpenContext } from './layer.ts';
+import type { UnwrapContext } from './layer.ts';
 import { announce } from './report-signer.ts';
 
 const FILES_MAX = 8; // The sender's certificate and its issuers, each in a separate file.
@@ -24,7 +24,7 @@ const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys takes 10 KB.
 const TYPES = /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
 const NAMES = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
 
-export async function reportAttachedCertificates(mail: MailContent, context: OpenContext): Promise<void> {
+export async function reportAttachedCertificates(mail: MailContent, context: UnwrapContext): Promise<void> {
   const { from } = context;
   if (from === null) return;
   const certificates = [...entitiesOf(mail.entity)]

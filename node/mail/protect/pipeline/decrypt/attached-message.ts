@@ -16,10 +16,10 @@ import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { asUndecrypted, type LayerReport, verdictOf } from '#domain/mail/verdict.ts';
 import { entityOf, type MailContent } from '../content/content.ts';
-import { leftClosedIn } from '../content/protected-part.ts';
-import { disarmUnproven, isUnproven } from './disarm.ts';
-import type { Open, OpenContext, Opened } from './layer.ts';
-import { partOf } from './openpgp.ts';
+import { stillProtectedParts } from '../content/protected-part.ts';
+import { disarmIfUnauthenticated, lacksIntegrityProtection } from './disarm.ts';
+import type { UnwrapContext, UnwrapLayers, UnwrapResult } from './layer.ts';
+import { asPartialLayer } from './openpgp.ts';
 import { senderOf } from './signer-validation.ts';
 
 /** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
@@ -29,13 +29,18 @@ const CRLF = octetsOf(asciiBytes('\r\n'));
 
 export const isEncryptedMessage = (part: MailContent): boolean =>
   part.entity.contentType.value.startsWith('message/') &&
-  leftClosedIn(part).some(({ what }) => what === 'encrypted');
+  stillProtectedParts(part).some(({ what }) => what === 'encrypted');
 
 /** The part stays byte for byte unless something in it is decrypted. */
-export async function openAttached(part: MailContent, context: OpenContext, open: Open): Promise<Opened> {
+export async function decryptAttachedMessage(
+  part: MailContent,
+  context: UnwrapContext,
+  open: UnwrapLayers,
+): Promise<UnwrapResult> {
   const [entity] = part.entity.children;
   const { attachedDepth = 0 } = context;
-  if (!entity || attachedDepth >= DEPTH_MAX) return { layers: [], content: null, left: leftClosedIn(part) };
+  if (!entity || attachedDepth >= DEPTH_MAX)
+    return { layers: [], content: null, left: stillProtectedParts(part) };
   const from = parseFrom(entity.header.fields);
   const { layers, content, left } = await open(
     { octets: part.octets, entity },
@@ -50,20 +55,24 @@ export async function openAttached(part: MailContent, context: OpenContext, open
   const isDecrypted = content !== null && encrypted.some(({ outcome }) => outcome === 'opened');
   const { scratch } = context.ports.settings.layout;
   const restored = isDecrypted ? withHeaderOf({ ...part, entity }, content, layers) : null;
-  const safe = restored && disarmUnproven(restored, layers, scratch);
-  const inside = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
-  if (!safe || !inside) {
-    const undecrypted = encrypted.map((layer) => partOf(asUndecrypted(layer)));
-    return { layers: undecrypted, content: null, left: undecrypted.length > 0 ? left : leftClosedIn(part) };
+  const safe = restored && disarmIfUnauthenticated(restored, layers, scratch);
+  const rebuilt = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
+  if (!safe || !rebuilt) {
+    const undecrypted = encrypted.map((layer) => asPartialLayer(asUndecrypted(layer)));
+    return {
+      layers: undecrypted,
+      content: null,
+      left: undecrypted.length > 0 ? left : stillProtectedParts(part),
+    };
   }
-  const isAuthenticated = !isUnproven(layers);
+  const isAuthenticated = !lacksIntegrityProtection(layers);
   const marked = layers.map((layer) =>
     layer.kind === 'encrypted' && !layer.authenticated && isAuthenticated
       ? { ...layer, signedInside: true as const }
       : layer,
   );
   const flags = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
-  return { layers: marked.map(partOf), content: { ...inside, ...flags }, left };
+  return { layers: marked.map(asPartialLayer), content: { ...rebuilt, ...flags }, left };
 }
 
 /** `forwarded=yes` keeps an attached message that is the only part from being taken for header protection (RFC 8551 §3.1). */

@@ -23,8 +23,8 @@ import {
 import type { MailContent } from '../content/content.ts';
 import type { SentKey } from '../contracts/discovered-keys.ts';
 import type { CallMain, Requests } from '../contracts/requests.ts';
-import type { OpenContext, Opened } from './layer.ts';
-import { openLayers } from './unwrap-layers.ts';
+import type { UnwrapContext, UnwrapResult } from './layer.ts';
+import { unwrapLayers } from './unwrap-layers.ts';
 
 const ATTACHED_MAX = 4; // One is usual.
 const KEY_BYTES_MAX = 256 * 1024; // Ten times the size of a key with many subkeys. Third-party signatures are dropped anyway.
@@ -42,11 +42,14 @@ const CORRECTLY_SIGNED: readonly (SignatureProblem | undefined)[] = [
 type ReceivedKey = OpenPgpKeyDescription & Pick<SentKey, 'origin'>;
 
 /** A key, merged from the stored copy and the one in the message. */
-type Found = ReceivedKey & { readonly trusted: boolean };
+type MergedKey = ReceivedKey & { readonly trusted: boolean };
 
 /** Like `openLayers`, but also uses and reports the keys in the message. */
-export async function openWithSentKeys(mail: MailContent, context: OpenContext): Promise<Opened> {
-  const opened = await openLayers(mail, context);
+export async function unwrapWithIncludedKeys(
+  mail: MailContent,
+  context: UnwrapContext,
+): Promise<UnwrapResult> {
+  const opened = await unwrapLayers(mail, context);
   const { from } = context;
   const sent = from === null ? [] : await keysIn(mail, opened.content ?? mail, from, context.atMs);
   if (from === null || sent.length === 0) return opened;
@@ -76,23 +79,23 @@ export async function openWithSentKeys(mail: MailContent, context: OpenContext):
 }
 
 async function reopenWithKeys(
-  updates: readonly Found[],
-  before: Opened,
+  updates: readonly MergedKey[],
+  before: UnwrapResult,
   mail: MailContent,
-  context: OpenContext,
-): Promise<Opened> {
+  context: UnwrapContext,
+): Promise<UnwrapResult> {
   const ports = { ...context.ports, callMain: withExtraKeys(context.ports.callMain, updates) };
-  const again = await openLayers(mail, { ...context, ports });
-  return again.content === null && before.content !== null ? before : again;
+  const retried = await unwrapLayers(mail, { ...context, ports });
+  return retried.content === null && before.content !== null ? before : retried;
 }
 
 type Signature = Extract<LayerReport, { kind: 'signed' }>;
 
-const signatureOf = ({ layers }: Opened): Signature | undefined =>
+const signatureOf = ({ layers }: UnwrapResult): Signature | undefined =>
   layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
 
 /** Adds the message's keys after the known ones, so that an operator's trust decision takes precedence. */
-function withExtraKeys(callMain: CallMain, updates: readonly Found[]): CallMain {
+function withExtraKeys(callMain: CallMain, updates: readonly MergedKey[]): CallMain {
   return async (request, params) => {
     const response = await callMain(request, params);
     if (request !== 'openPgpSigners') return response;
@@ -108,9 +111,9 @@ export async function updatesIn(
   sent: readonly ReceivedKey[],
   from: string,
   { ports, atMs }: { readonly ports: { readonly callMain: CallMain }; readonly atMs: number },
-): Promise<Found[]> {
+): Promise<MergedKey[]> {
   const { keys } = await ports.callMain('openPgpSigners', { addresses: [from] });
-  const updates: Found[] = [];
+  const updates: MergedKey[] = [];
   for (const key of sent) {
     const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
     if (!known) updates.push({ ...key, trusted: false });

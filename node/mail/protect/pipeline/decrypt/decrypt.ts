@@ -25,12 +25,12 @@ import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
 import { reportAttachedCertificates } from './attached-certificates.ts';
-import { openWithSentKeys } from './attached-openpgp-keys.ts';
-import { disarmed, disarmUnproven } from './disarm.ts';
-import type { OpenContext, Opened } from './layer.ts';
+import { unwrapWithIncludedKeys } from './attached-openpgp-keys.ts';
+import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
+import type { UnwrapContext, UnwrapResult } from './layer.ts';
 import { withSignedOriginals } from './payload.ts';
 import { senderOf } from './signer-validation.ts';
-import { newBudget, openLayers } from './unwrap-layers.ts';
+import { newDecompressionBudget, unwrapLayers } from './unwrap-layers.ts';
 
 /** The message-level settings of the rule set. */
 export interface OpenPolicy {
@@ -64,9 +64,9 @@ export async function openMail(
     opened: false,
   };
   const unprotectedVersion = { ...asReceived, verdict: portalAuthorVerdict(received) };
-  const shared = new Map<string, Version>();
+  const byContentHash = new Map<string, Version>();
   const byCacheKey = new Map<string, Version>();
-  const budget = newBudget();
+  const budget = newDecompressionBudget();
   let commonVersion: Version | null = null;
   for (const recipient of facts.recipients) {
     // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
@@ -81,12 +81,12 @@ export async function openMail(
     }
     const { weakCiphers = [], unpackWinmail } = policyFor(recipient.address);
     const cacheKey = facts.recipients.length > 1 ? cacheKeyOf(recipient, { weakCiphers, unpackWinmail }) : '';
-    const known = byCacheKey.get(cacheKey);
-    if (known) {
-      versions.set(recipient.address, known);
+    const cached = byCacheKey.get(cacheKey);
+    if (cached) {
+      versions.set(recipient.address, cached);
       continue;
     }
-    const context: OpenContext = {
+    const context: UnwrapContext = {
       recipient,
       ports,
       from: mail.from,
@@ -97,16 +97,16 @@ export async function openMail(
       budget,
       weakCiphers,
     };
-    const opened = await (isRetry ? openLayers : openWithSentKeys)(mail, context);
+    const opened = await (isRetry ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
     if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
     const version = versionOf(mail, opened, unprotectedVersion, {
       ports,
       unpacks: unpackWinmail !== 'never',
     });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
-    const key = facts.recipients.length > 1 ? keyOf(version) : ''; // Reads the whole message.
-    const deduplicated = shared.get(key) ?? version;
-    shared.set(key, deduplicated);
+    const key = facts.recipients.length > 1 ? contentHashOf(version) : ''; // Reads the whole message.
+    const deduplicated = byContentHash.get(key) ?? version;
+    byContentHash.set(key, deduplicated);
     byCacheKey.set(cacheKey, deduplicated);
     versions.set(recipient.address, deduplicated);
   }
@@ -131,7 +131,7 @@ function portalAuthorVerdict({ from, header: { session } }: ClassifiedMail): Ver
 
 function versionOf(
   mail: ClassifiedMail,
-  opened: Opened,
+  opened: UnwrapResult,
   asReceived: Version,
   { ports, unpacks }: { readonly ports: PipelinePorts; readonly unpacks: boolean },
 ): Version {
@@ -153,14 +153,14 @@ function versionOf(
   // Inner fields replace outer ones only as RFC 9788 specifies.
   const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
   const restored = restoreHeader(mail.entity.header, entity, signers);
-  const verdict = withFrom(layerVerdict, restored.fromMismatch?.inner ?? null, signers);
+  const verdict = withFromMismatch(layerVerdict, restored.fromMismatch?.inner ?? null, signers);
   const { fields, payload } = restored;
   const header = Buffer.concat([fields, asciiBytes('\r\n')]);
   const whole = joinOctets([octetsOf(header), windowOf(octets, payload.bodyStart, payload.end)]);
-  const unsent = entityOf(whole);
+  const reassembled = entityOf(whole);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const restoredMail = unsent && forTransport(unsent, scratch, hasUntrustedParts);
+  const restoredMail = reassembled && forTransport(reassembled, scratch, hasUntrustedParts);
   // Unpack before disarming, because `winmail.dat` may contain HTML.
   const readable = restoredMail && unpacks ? unpackedOnce(restoredMail) : { mail: restoredMail, notes: [] };
   // One of several ciphertexts may be an attacker's, whose HTML must not exfiltrate the plaintext of another. An
@@ -169,10 +169,10 @@ function versionOf(
   const wasUnpacked = readable.mail !== null && readable.notes.length > 0;
   const sanitised =
     readable.mail && wasUnpacked && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
-  const parsed = sanitised && disarmUnproven(sanitised, layers, scratch, isWinmail);
+  const parsed = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
-  const hidesSubject = parsed !== null && isHidden(mail.entity, parsed.entity, layers);
+  const hidesSubject = parsed !== null && wasSubjectHidden(mail.entity, parsed.entity, layers);
   const flags = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
   const isUnsigned =
     restoredMail?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
@@ -185,14 +185,15 @@ function versionOf(
 }
 
 /** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */
-const isHidden = (outer: MimeEntity, inner: MimeEntity, layers: Verdict['layers']): boolean =>
+const wasSubjectHidden = (outer: MimeEntity, inner: MimeEntity, layers: Verdict['layers']): boolean =>
   layers.some(({ kind }) => kind === 'encrypted') &&
   !subjectOf(outer.header).includes(subjectOf(inner.header));
 
 /** Reports an inner From (`''` if not exactly one) that differs from the outer, unless it is the signer's address. */
-function withFrom(verdict: Verdict, inner: string | null, signers: readonly string[]): Verdict {
-  const bound = inner !== null && signers.some((signer) => addressKey(signer) === addressKey(inner));
-  if (inner === null || (inner !== '' && bound)) return verdict;
+function withFromMismatch(verdict: Verdict, inner: string | null, signers: readonly string[]): Verdict {
+  const isSignerAddress =
+    inner !== null && signers.some((signer) => addressKey(signer) === addressKey(inner));
+  if (inner === null || (inner !== '' && isSignerAddress)) return verdict;
   const signature = verdict.signature === 'none' ? 'none' : 'not-verified';
   const earlier = verdict.problem === 'revocation-unknown' ? null : verdict.problem;
   return { ...verdict, signature, problem: earlier ?? 'address-mismatch' };
@@ -217,7 +218,7 @@ function forTransport(
 }
 
 /** A hash for deduplicating versions with the same bytes and verdict. */
-function keyOf(version: Version): string {
+function contentHashOf(version: Version): string {
   const hash = createHash('sha256').update(JSON.stringify(version.verdict));
   if (version.opened) for (const piece of version.octets.chunks()) hash.update(piece);
   return hash.digest('base64');

@@ -15,13 +15,13 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 
 /** Returns the message unchanged if there is nothing to disarm, and null if the result cannot be parsed. */
-export function disarmUnproven(
+export function disarmIfUnauthenticated(
   mail: MailContent,
   layers: readonly LayerReport[],
   scratchFolder: string,
   staysPacked = isKeptWinmail,
 ): MailContent | null {
-  return isUnproven(layers) ? disarmed(mail, scratchFolder, staysPacked) : mail;
+  return lacksIntegrityProtection(layers) ? disarmed(mail, scratchFolder, staysPacked) : mail;
 }
 
 /**
@@ -36,20 +36,20 @@ export function disarmed(
   const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && holdsRichText(mail.octets, part);
   const result = disarmMail(mail.octets, mail.entity, isOpaque);
   if (result === null) return mail;
-  let read = entityOfPieces(result.pieces, scratchFolder);
-  if (read && result.originals.length > 0)
-    read = entityOf(withFiles(read.octets, read.entity, result.originals, newBoundary));
-  return read && { ...mail, ...read, ...(result.isAltered && { disarmed: true }) };
+  let parsed = entityOfPieces(result.pieces, scratchFolder);
+  if (parsed && result.originals.length > 0)
+    parsed = entityOf(withFiles(parsed.octets, parsed.entity, result.originals, newBoundary));
+  return parsed && { ...mail, ...parsed, ...(result.isAltered && { disarmed: true }) };
 }
 
-export function isUnproven(layers: readonly LayerReport[]): boolean {
-  const open = layers.findLastIndex(
+export function lacksIntegrityProtection(layers: readonly LayerReport[]): boolean {
+  const lastUnauthenticated = layers.findLastIndex(
     (layer) =>
       layer.kind === 'encrypted' && layer.outcome === 'opened' && !layer.authenticated && !layer.signedInside,
   );
-  if (open < 0) return false;
+  if (lastUnauthenticated < 0) return false;
   return !layers
-    .slice(open + 1)
+    .slice(lastUnauthenticated + 1)
     .some(
       (layer) =>
         (layer.kind === 'signed' && layer.outcome !== 'not-verified' && layer.whole) ||

@@ -27,7 +27,7 @@ export interface LayerResult {
   readonly left?: readonly LeftClosed[];
 }
 
-export interface Opened {
+export interface UnwrapResult {
   readonly layers: readonly LayerReport[];
   /** The content to deliver instead of the original; null if it is unchanged. */
   readonly content: MailContent | null;
@@ -36,18 +36,18 @@ export interface Opened {
 }
 
 /** Unwraps all layers of an entity, outermost first. */
-export type Open = (mail: MailContent, context: OpenContext) => Promise<Opened>;
+export type UnwrapLayers = (mail: MailContent, context: UnwrapContext) => Promise<UnwrapResult>;
 
 /** The pipeline ports that decryption needs. */
-export interface OpeningPorts {
+export interface UnwrapPorts {
   readonly settings: { readonly layout: Pick<Layout, 'scratch'> };
   readonly callMain: CallMain;
   readonly keys: UnwrapPort & Pick<KeysPort, 'openPgpSessionKey'>;
 }
 
-export interface OpenContext {
+export interface UnwrapContext {
   readonly recipient: RecipientKeys;
-  readonly ports: OpeningPorts;
+  readonly ports: UnwrapPorts;
   /** The canonical From address; null unless there is exactly one. */
   readonly from: string | null;
   /** Recorded as the origin of imported certificates and keys. */

@@ -17,12 +17,12 @@ import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inlin
 import { failedReport, type OpenRequest, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { entityOf, type MailContent } from '../content/content.ts';
-import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
-import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
+import { cachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
+import { fileEntity, hasExtension, payloadOf, payloadSettingsOf, signedPart, textEntity } from './payload.ts';
 import { markedUnchecked, signedBySender } from './signer-validation.ts';
 
 /** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
-function signersOf(context: OpenContext): FindSigners {
+function signersOf(context: UnwrapContext): FindSigners {
   return async () => {
     const { from, sender } = context;
     if (from === null) return [];
@@ -31,7 +31,7 @@ function signersOf(context: OpenContext): FindSigners {
   };
 }
 
-function requestOf(message: Uint8Array, context: OpenContext): OpenRequest {
+function requestOf(message: Uint8Array, context: UnwrapContext): OpenRequest {
   return {
     message,
     ownKeys: context.recipient.decryptOpenPgp,
@@ -46,7 +46,7 @@ const messageIn = (part: MailContent): Uint8Array =>
   cachedBody(part) ?? gather(decodedBody(part.octets, part.entity));
 
 /** The first part holds the version, the second the message (RFC 3156 §4). */
-export async function openPgpEncrypted(mail: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function openPgpEncrypted(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const part = mail.entity.children[1];
   if (!part || mail.entity.children.length !== 2) {
     return { layers: [failedReport('structure of multipart/encrypted')], inside: null, unwraps: false };
@@ -55,23 +55,23 @@ export async function openPgpEncrypted(mail: MailContent, context: OpenContext):
 }
 
 /** Decrypts a part whose body is an OpenPGP message containing an entity or a file. */
-export async function openPgpMessage(part: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function openPgpMessage(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const result = await openOpenPgp(requestOf(messageIn(part), context));
-  const layers = result.layers.map((layer) => withAddress(layer, context));
+  const layers = result.layers.map((layer) => boundToSender(layer, context));
   if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
-  const payload = payloadOf(octetsOf(result.content), insideOf(part, context));
+  const payload = payloadOf(octetsOf(result.content), payloadSettingsOf(part, context));
   if (!payload)
     return { layers: [failedReport('structure beyond the limits')], inside: null, unwraps: false };
   return { layers, inside: payload.mail, unwraps: true };
 }
 
 /** Decrypts a file such as `offer.pdf.pgp`. The result is always an attachment, so it never mixes with surrounding text. */
-export async function openPgpFile(part: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function openPgpFile(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const message = messageIn(part);
   if (hasTextAroundArmour(message))
     return { layers: [], inside: null, unwraps: false, left: [{ what: 'encrypted', why: 'form' }] };
   const result = await openOpenPgp(requestOf(message, context));
-  const layers = result.layers.map((layer) => withAddress(layer, context));
+  const layers = result.layers.map((layer) => boundToSender(layer, context));
   if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
   const file = fileEntity(decryptedName(part, result.fileName, context), [result.content]);
   return { layers, inside: entityOf(octetsOf(gather(file))), unwraps: true };
@@ -90,8 +90,8 @@ function hasTextAroundArmour(file: Uint8Array): boolean {
  * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
  * data packet, or in a field that Symantec's gateway saves.
  */
-function decryptedName(part: MailContent, literalName: string, context: OpenContext): string {
-  const { fileName: outer = '' } = insideOf(part, context);
+function decryptedName(part: MailContent, literalName: string, context: UnwrapContext): string {
+  const { fileName: outer = '' } = payloadSettingsOf(part, context);
   const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
   const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
   const isPlaceholder = /^(?:attachment\d*)?$/i.test(outer);
@@ -107,7 +107,7 @@ const baseName = (name: string): string =>
     .replace(/^(?:_CONSOLE|[-.]*)$/, '');
 
 /** RFC 3156 §5. The part is verified as is, then in canonical form, because some clients use bare LF inside encryption. */
-export async function verifyPgpSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function verifyPgpSigned(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
   if (!content || !signature) throw new Error('multipart/signed must have two parts');
   const octets = windowOf(mail.octets, content.start, content.end);
@@ -123,13 +123,13 @@ export async function verifyPgpSigned(mail: MailContent, context: OpenContext): 
   if (layer.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {
     layer = await verified(lineEndsToCrlf(octets.chunks()));
   }
-  return signedPart(mail, withAddress(layer, context), octets, context);
+  return signedPart(mail, boundToSender(layer, context), octets, context);
 }
 
 const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
 
 /** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
-export async function openInlinePgp(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
+export async function openInlinePgp(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
   const text = gather(decodedBody(mail.octets, mail.entity));
   if (bufferOver(text).indexOf(ARMOUR_MARK) < 0) return null;
   const { message: _, ...request } = requestOf(text, context);
@@ -142,8 +142,8 @@ export async function openInlinePgp(mail: MailContent, context: OpenContext): Pr
     return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };
   for (const piece of protectedPieces) {
     for (const layer of piece.layers) {
-      const checked = withAddress(layer, context);
-      layers.push(found.whole ? checked : partOf(checked));
+      const checked = boundToSender(layer, context);
+      layers.push(found.whole ? checked : asPartialLayer(checked));
     }
   }
   if (!found.pieces.some((piece) => piece.kind === 'opened')) return { layers, inside: null, unwraps: false };
@@ -195,18 +195,18 @@ const isOfUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): bool
 function charsetFor(text: Uint8Array, declared: string | null): string {
   const found = charsetOf([text]);
   if (found === 'utf-8') return found;
-  const vague = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
+  const isUninformative = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
   if (found === 'us-ascii') return declared ?? 'utf-8';
-  return vague ? 'windows-1252' : declared;
+  return isUninformative ? 'windows-1252' : declared;
 }
 
 const NO_FIELDS = new Uint8Array(0);
 
-const withAddress = (layer: LayerReport, context: OpenContext): LayerReport =>
+const boundToSender = (layer: LayerReport, context: UnwrapContext): LayerReport =>
   layer.kind === 'signed' ? signedBySender(layer, context) : layer;
 
 /** Marks a layer as covering only one of several parts, so that its signature does not count for the whole message. */
-export function partOf(layer: LayerReport): LayerReport {
+export function asPartialLayer(layer: LayerReport): LayerReport {
   if (layer.kind === 'compressed') return layer;
   if (layer.kind === 'encrypted') return { ...layer, whole: false };
   if (layer.problem === 'revocation-unknown')

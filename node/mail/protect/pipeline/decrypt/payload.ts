@@ -22,7 +22,7 @@ import { charsetOf, textOfUtf16 } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import type { LayerResult, OpenContext } from './layer.ts';
+import type { LayerResult, UnwrapContext } from './layer.ts';
 
 export interface Payload {
   readonly mail: MailContent;
@@ -82,7 +82,7 @@ const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
 
 /** The settings for the content of a CMS or OpenPGP message. A file takes the message's name without the wrapper's extension. */
-export function insideOf(mail: MailContent, { ports }: OpenContext): PayloadSettings {
+export function payloadSettingsOf(mail: MailContent, { ports }: UnwrapContext): PayloadSettings {
   const name = fileNameOf(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
   const fileName = /^(?:smime|encrypted|msg|)$/i.test(name) ? '' : name;
   const isFile = hasExtension(fileName) && fileName !== fileNameOf(mail.entity);
@@ -97,7 +97,7 @@ export function signedPart(
   signed: MailContent,
   layer: LayerReport,
   content: Octets,
-  { ports }: OpenContext,
+  { ports }: UnwrapContext,
 ): LayerResult {
   const payload = payloadOf(content, { scratch: ports.settings.layout.scratch });
   return { ...unwrapped(signed, layer, payload), unwraps: payload?.made ?? false };

@@ -20,14 +20,14 @@ import { sameText } from '#domain/mail/alternative-text.ts';
 import { asUndecrypted, type LayerReport, type LeftClosed, verdictOf } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { containsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
-import { isEncryptedMessage, openAttached } from './attached-message.ts';
-import { disarmed, disarmUnproven } from './disarm.ts';
-import type { LayerResult, Open, OpenContext, Opened } from './layer.ts';
-import { openPgpFile, openPgpMessage, partOf } from './openpgp.ts';
+import { containsMarkup, isTextFile, protectedPart, stillProtectedParts } from '../content/protected-part.ts';
+import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.ts';
+import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
+import type { LayerResult, UnwrapContext, UnwrapLayers, UnwrapResult } from './layer.ts';
+import { asPartialLayer, openPgpFile, openPgpMessage } from './openpgp.ts';
 
 /** Each part costs private key operations. Enough for a message with several files. */
-const OPENED_MAX = 20;
+const UNWRAPPED_PARTS_MAX = 20;
 
 interface Part {
   /** The offsets in the message. */
@@ -40,8 +40,8 @@ interface Part {
 /** Returns null if no part is protected. `open` unwraps all layers of one part. */
 export async function openParts(
   mail: MailContent,
-  context: OpenContext,
-  open: Open,
+  context: UnwrapContext,
+  open: UnwrapLayers,
 ): Promise<LayerResult | null> {
   const parts = partsOf(mail);
   const found = parts.filter(({ kind }) => kind !== 'blank' && kind !== 'ordinary');
@@ -64,17 +64,18 @@ export async function openParts(
   const signers = new Set<string>();
   const contents = new Map<Part, MailContent>();
   for (const [i, part] of found.entries()) {
-    const result = i < OPENED_MAX ? await openPart(part, partsContext) : leaveClosed(part, partsContext);
+    const result =
+      i < UNWRAPPED_PARTS_MAX ? await openPart(part, partsContext) : leaveProtected(part, partsContext);
     // Unencrypted siblings make the encryption partial. Signatures on parts never count for the whole message.
     signers.add(signerOf(result.layers));
     for (const layer of result.layers)
-      layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : partOf(layer));
+      layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : asPartialLayer(layer));
     left.push(...result.left);
     if (result.content) contents.set(part, result.content);
   }
-  if (rest.length === 0 && signers.size === 1 && !signers.has('')) layers = layers.map(signedApart);
+  if (rest.length === 0 && signers.size === 1 && !signers.has('')) layers = layers.map(markSeparatelySigned);
   for (const part of parts) {
-    if (part.kind === 'ordinary') left.push(...leftClosedIn({ ...mail, entity: part.entity }));
+    if (part.kind === 'ordinary') left.push(...stillProtectedParts({ ...mail, entity: part.entity }));
   }
   if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
   const inside = reassemble(parts, contents, partsContext);
@@ -87,13 +88,13 @@ function signerOf(layers: readonly LayerReport[]): string {
   return signature === 'valid' ? (signer?.fingerprint ?? '') : '';
 }
 
-const signedApart = (layer: LayerReport): LayerReport =>
+const markSeparatelySigned = (layer: LayerReport): LayerReport =>
   layer.kind === 'signed' && layer.problem === 'part-only' ? { ...layer, problem: 'signed-apart' } : layer;
 
 interface PartsContext {
   readonly mail: MailContent;
-  readonly context: OpenContext;
-  readonly open: Open;
+  readonly context: UnwrapContext;
+  readonly open: UnwrapLayers;
   /** The parts with HTML that did not come from decryption. */
   readonly marked: ReadonlySet<Part>;
   /** A part is opaque-signed, compressed or encrypted, or contains such a part. */
@@ -160,25 +161,28 @@ export function armouredAlternative({ octets, entity }: MailContent): MimeEntity
   return hasHtmlAlternative && sameText(octets, text, html) ? text : null;
 }
 
-async function openPart(part: Part, partsContext: PartsContext): Promise<Opened> {
+async function openPart(part: Part, partsContext: PartsContext): Promise<UnwrapResult> {
   const { mail, context, open } = partsContext;
   const partContent: MailContent = { ...mail, entity: part.entity };
   const besideMarkup = isBesideMarkup(part, partsContext);
-  if (part.kind === 'file') return openedBy(await openPgpFile(partContent, context));
+  if (part.kind === 'file') return toUnwrapResult(await openPgpFile(partContent, context));
   if (part.kind === 'signed') return open(partContent, { ...context, onlyVerifies: besideMarkup });
   if (part.kind === 'attached') {
     const isSafe =
       !partsContext.hasWrappers &&
       [...partsContext.marked].every((other) => other === part || canDisarm(other));
-    return isSafe ? openAttached(partContent, context, open) : leaveClosed(part, partsContext);
+    return isSafe ? decryptAttachedMessage(partContent, context, open) : leaveProtected(part, partsContext);
   }
-  if (part.kind === 'left' || besideMarkup) return leaveClosed(part, partsContext);
+  if (part.kind === 'left' || besideMarkup) return leaveProtected(part, partsContext);
   const opened =
     part.kind === 'pgp-mime'
       ? await openPgpMime(partContent, partsContext)
       : await open(partContent, context);
   const { scratch } = context.ports.settings.layout;
-  return { ...opened, content: opened.content && disarmUnproven(opened.content, opened.layers, scratch) };
+  return {
+    ...opened,
+    content: opened.content && disarmIfUnauthenticated(opened.content, opened.layers, scratch),
+  };
 }
 
 /** All of its markup is HTML, and no signature covers it. */
@@ -190,21 +194,25 @@ const canDisarm = ({ kind, entity }: Part): boolean =>
       : part.contentType.value === 'text/html' || !containsMarkup(part),
   );
 
-async function openPgpMime(partContent: MailContent, { context, open }: PartsContext): Promise<Opened> {
-  const outer = openedBy(await openPgpMessage(partContent, context));
+async function openPgpMime(partContent: MailContent, { context, open }: PartsContext): Promise<UnwrapResult> {
+  const outer = toUnwrapResult(await openPgpMessage(partContent, context));
   if (!outer.content) return outer;
   const inner = await open(outer.content, context);
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
 }
 
-const openedBy = ({ layers, inside, left = [] }: LayerResult): Opened => ({ layers, content: inside, left });
+const toUnwrapResult = ({ layers, inside, left = [] }: LayerResult): UnwrapResult => ({
+  layers,
+  content: inside,
+  left,
+});
 
-function leaveClosed(part: Part, partsContext: PartsContext): Opened {
+function leaveProtected(part: Part, partsContext: PartsContext): UnwrapResult {
   const why = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
   return {
     layers: [],
     content: null,
-    left: leftClosedIn({ ...partsContext.mail, entity: part.entity }, why),
+    left: stillProtectedParts({ ...partsContext.mail, entity: part.entity }, why),
   };
 }
 

@@ -44,24 +44,24 @@ function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement
  */
 export function certificateForReplies(
   signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,
-  sent: readonly Uint8Array[],
+  includedCertificates: readonly Uint8Array[],
   address: string,
 ): SignerAnnouncement['forAnswers'] {
-  const { certificate: signingCertificate, encryptionCertificate: named } = signer;
+  const { certificate: signingCertificate, encryptionCertificate: preferredCertificate } = signer;
   if (signingCertificate === null) return null;
   const isSuitable = (certificate: X509Certificate): boolean =>
     !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
-  const chosen = [named, signingCertificate].find((item) => item !== null && isSuitable(item));
+  const chosen = [preferredCertificate, signingCertificate].find((item) => item !== null && isSuitable(item));
   const found =
     chosen ??
-    sent
-      .flatMap(readable)
+    includedCertificates
+      .flatMap(tryParse)
       .filter((item) => item.subject.key === signingCertificate.subject.key && isSuitable(item))
       .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
-  return found ? { certificate: found.der, others: sent } : null;
+  return found ? { certificate: found.der, others: includedCertificates } : null;
 }
 
-function readable(der: Uint8Array): X509Certificate[] {
+function tryParse(der: Uint8Array): X509Certificate[] {
   try {
     return [cachedCertificate(der)];
   } catch (error) {

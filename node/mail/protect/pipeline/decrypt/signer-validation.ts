@@ -16,7 +16,7 @@ import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { CallMain } from '../contracts/requests.ts';
-import type { OpenContext } from './layer.ts';
+import type { UnwrapContext } from './layer.ts';
 
 const CLOCK_SKEW_MS = 5 * 60_000; // Allows for a TSA's clock running ahead. A time stamp further in the future proves nothing.
 
@@ -30,14 +30,14 @@ const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: 
 export async function validateSigner(
   callMain: CallMain,
   request: SignerQuery,
-  knowledge: string | null,
+  stateVersion: string | null,
 ): Promise<SignerResult> {
-  if (knowledge === null) return callMain('signer', request);
+  if (stateVersion === null) return callMain('signer', request);
   const hash = createHash('sha256');
   for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
   // A proven signing time is compared with revocation times, so it is not rounded.
   const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
-  const key = `${knowledge} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
+  const key = `${stateVersion} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const known = cache.get(key);
   if (known) return known;
   const response = await callMain('signer', request);
@@ -53,7 +53,7 @@ export async function validateSigner(
  */
 export async function timeStampOf(
   { signature, timeStamps }: Pick<SignerReport, 'signature' | 'timeStamps'>,
-  { ports, atMs, knowledge }: Pick<OpenContext, 'ports' | 'atMs' | 'knowledge'>,
+  { ports, atMs, knowledge: stateVersion }: Pick<UnwrapContext, 'ports' | 'atMs' | 'knowledge'>,
 ): Promise<TimeStampReport | null> {
   let report: TimeStampReport | null = null;
   for (const token of timeStamps) {
@@ -64,7 +64,7 @@ export async function timeStampOf(
     }
     const { certificate, certificates: others } = stamp;
     const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-    const { problem, identity } = await validateSigner(ports.callMain, request, knowledge);
+    const { problem, identity } = await validateSigner(ports.callMain, request, stateVersion);
     if (problem === null) return { outcome: 'valid', atMs: stamp.atMs, authority: identity.name };
     report = { outcome: 'not-trusted', authority: identity.name };
   }
@@ -80,7 +80,7 @@ type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
  *
  * Returns the layer with the matching address first. Without a match, it is no longer valid.
  */
-export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext): SignedLayer {
+export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapContext): SignedLayer {
   if (layer.signer === null) return layer;
   const { addresses, gatewayOf } = layer.signer;
   if (gatewayOf !== undefined && layer.outcome === 'valid') {
@@ -89,20 +89,21 @@ export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
   }
-  const rank = (target: string | null): number =>
+  const indexOfAddress = (target: string | null): number =>
     target === null ? -1 : addresses.findIndex((address) => addressKey(address) === addressKey(target));
-  const bound = rank(from);
-  const at = bound >= 0 ? bound : rank(sender);
-  const first = addresses[at];
-  const named = first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== at)];
-  const known = { ...layer, signer: { ...layer.signer, addresses: named } };
+  const fromIndex = indexOfAddress(from);
+  const matchIndex = fromIndex >= 0 ? fromIndex : indexOfAddress(sender);
+  const first = addresses[matchIndex];
+  const orderedAddresses =
+    first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== matchIndex)];
+  const known = { ...layer, signer: { ...layer.signer, addresses: orderedAddresses } };
   // Even with the missing CA certificate, this would not be the sender's signature.
-  if (layer.problem === 'issuer-unavailable' && bound < 0) return { ...known, problem: 'not-trusted' };
-  if (layer.outcome !== 'valid' || bound >= 0) return known;
+  if (layer.problem === 'issuer-unavailable' && fromIndex < 0) return { ...known, problem: 'not-trusted' };
+  if (layer.outcome !== 'valid' || fromIndex >= 0) return known;
   const isNamedGateway = from !== null && addresses.some((item) => domainOfKeys(item) === domainOf(from));
   const problem =
     from === null ? 'from-ambiguous' : isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
-  const onBehalf = from !== null && at >= 0;
+  const onBehalf = from !== null && matchIndex >= 0;
   return { ...known, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
 }
 

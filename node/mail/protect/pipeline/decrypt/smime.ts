@@ -19,12 +19,12 @@ import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.t
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import type { MailContent } from '../content/content.ts';
 import { isMessageName } from '../content/protected-part.ts';
-import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
-import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
+import { cachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
+import { payloadOf, payloadSettingsOf, signedPart, unwrapped } from './payload.ts';
 import { announce, certificateForReplies } from './report-signer.ts';
 import { signedBySender, timeStampOf, validateSigner, withoutRevocationCheck } from './signer-validation.ts';
 
-export async function openCms(mail: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function openCms(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);
   switch (cmsTypeOf(decodedPrefix(mail.octets, mail.entity))) {
     case 'signed':
@@ -39,12 +39,12 @@ export async function openCms(mail: MailContent, context: OpenContext): Promise<
 type Source = () => Iterable<Uint8Array>;
 
 /** Shared between recipients, since an entity is decrypted once for each. */
-const seenIn = new WeakMap<MimeEntity, RecipientCache>();
+const recipientCaches = new WeakMap<MimeEntity, RecipientCache>();
 
-async function openEncrypted(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
+async function openEncrypted(mail: MailContent, cms: Source, context: UnwrapContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
-  const seen = seenIn.get(mail.entity) ?? {};
-  seenIn.set(mail.entity, seen);
+  const seen = recipientCaches.get(mail.entity) ?? {};
+  recipientCaches.set(mail.entity, seen);
   const cached = cachedBody(mail);
   const report = await openEnvelope({
     cms: cached ? () => [cached] : cms,
@@ -73,14 +73,14 @@ async function openEncrypted(mail: MailContent, cms: Source, context: OpenContex
   };
   if (report.outcome !== 'opened') return notDecrypted(report.outcome, report.reason);
   const payload = payloadOf(scratch.octets(), {
-    ...insideOf(mail, context),
+    ...payloadSettingsOf(mail, context),
     unproven: !report.authenticated,
   });
   if (payload === null) return notDecrypted('failed', null);
   return { layers: [layer('opened', null)], inside: payload.mail, unwraps: true };
 }
 
-async function openOpaque(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
+async function openOpaque(mail: MailContent, cms: Source, context: UnwrapContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const report = readSigned({
     cms: cms(),
@@ -92,7 +92,7 @@ async function openOpaque(mail: MailContent, cms: Source, context: OpenContext):
     return { layers: [], inside: null, unwraps: false }; // Certificates only (RFC 8551 §3.8): not a signature.
   }
   const isRead = report.complete && report.embedded;
-  const payload = isRead ? payloadOf(scratch.octets(), insideOf(mail, context)) : null;
+  const payload = isRead ? payloadOf(scratch.octets(), payloadSettingsOf(mail, context)) : null;
   if (!payload) scratch.close();
   // `invoice.p7m` with anything but a MIME entity in it is a signed document.
   if (payload?.made && !isMessageName(mail.entity))
@@ -104,7 +104,7 @@ async function openOpaque(mail: MailContent, cms: Source, context: OpenContext):
  * RFC 8551 §3.5.3. The first part is verified as is, then in canonical form (§3.1.1), because some clients use bare LF
  * inside encryption.
  */
-export async function verifyCmsSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
+export async function verifyCmsSigned(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
   if (!content || !signature) throw new Error('multipart/signed must have two parts');
   const octets = windowOf(mail.octets, content.start, content.end);
@@ -122,7 +122,7 @@ export async function verifyCmsSigned(mail: MailContent, context: OpenContext): 
 }
 
 /** A signature is valid only if it is cryptographically correct, trusted and made by the From address. */
-async function signatureLayer(report: SignedReport, context: OpenContext): Promise<LayerReport> {
+async function signatureLayer(report: SignedReport, context: UnwrapContext): Promise<LayerReport> {
   const [signer] = report.signers;
   let problem: SignatureProblem | null = report.problem;
   let identity: SignerIdentity | null = null;
@@ -138,10 +138,13 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
     };
     const response = await validateSigner(context.ports.callMain, request, context.knowledge);
     const gatewayOf = context.from === null ? null : domainOf(context.from);
-    const isIn = (domains: readonly string[] = []): boolean =>
+    const includesFromDomain = (domains: readonly string[] = []): boolean =>
       gatewayOf !== null && domains.includes(gatewayOf);
-    const isGateway = isIn(response.gatewayOf) || isIn(response.uncheckedGatewayOf);
-    isUnchecked = isGateway ? !isIn(response.gatewayOf) : response.problem === 'revocation-unknown';
+    const isGateway =
+      includesFromDomain(response.gatewayOf) || includesFromDomain(response.uncheckedGatewayOf);
+    isUnchecked = isGateway
+      ? !includesFromDomain(response.gatewayOf)
+      : response.problem === 'revocation-unknown';
     identity = {
       ...response.identity,
       claimedAtMs: signer.signingTimeMs,
@@ -180,7 +183,7 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
 /** A signature over SHA-1 is never valid. */
 const isWeakDigest = (name: string): boolean => name === 'SHA-1';
 
-async function openCompressed(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
+async function openCompressed(mail: MailContent, cms: Source, context: UnwrapContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const { budget } = context;
   const report = await readCompressed({
@@ -189,7 +192,8 @@ async function openCompressed(mail: MailContent, cms: Source, context: OpenConte
     bytesMax: budget.remainingBytes,
   });
   budget.remainingBytes -= report.contentBytes;
-  const payload = report.outcome === 'opened' ? payloadOf(scratch.octets(), insideOf(mail, context)) : null;
+  const payload =
+    report.outcome === 'opened' ? payloadOf(scratch.octets(), payloadSettingsOf(mail, context)) : null;
   if (!payload) scratch.close();
   const layers: LayerReport[] = [{ kind: 'compressed', technology: 'smime' }];
   return { layers, inside: payload?.mail ?? null, unwraps: payload !== null };

@@ -9,10 +9,10 @@ import { signatureTechnology } from '#domain/mail/protection-kind.ts';
 import type { LayerReport, Technology } from '#domain/mail/verdict.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { MailContent } from '../content/content.ts';
-import { isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
-import { isEncryptedMessage, openAttached } from './attached-message.ts';
-import type { LayerResult, OpenContext, Opened } from './layer.ts';
-import { openInlinePgp, openPgpEncrypted, openPgpFile, partOf, verifyPgpSigned } from './openpgp.ts';
+import { isTextFile, protectedPart, stillProtectedParts } from '../content/protected-part.ts';
+import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.ts';
+import type { LayerResult, UnwrapContext, UnwrapResult } from './layer.ts';
+import { asPartialLayer, openInlinePgp, openPgpEncrypted, openPgpFile, verifyPgpSigned } from './openpgp.ts';
 import { armouredAlternative, openParts } from './protected-parts.ts';
 import { markedUnchecked } from './signer-validation.ts';
 import { openCms, verifyCmsSigned } from './smime.ts';
@@ -22,11 +22,11 @@ const LAYERS_MAX = 8;
 /** The total for one message: ten times the usual size limit. */
 const DECOMPRESSED_BYTES_MAX = 500 * 1024 * 1024;
 
-export function newBudget(): DecompressionBudget {
+export function newDecompressionBudget(): DecompressionBudget {
   return { remainingBytes: DECOMPRESSED_BYTES_MAX };
 }
 
-export async function openLayers(mail: MailContent, context: OpenContext): Promise<Opened> {
+export async function unwrapLayers(mail: MailContent, context: UnwrapContext): Promise<UnwrapResult> {
   let layers: LayerReport[] = [];
   let current: MailContent = mail;
   let content: MailContent | null = null;
@@ -34,20 +34,24 @@ export async function openLayers(mail: MailContent, context: OpenContext): Promi
     // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
     const keepsSignature = content === null && layers.length > 0;
     if ((pass > 0 && context.onlyVerifies) || (keepsSignature && !needsUnwrapping(current))) break;
-    const result = await openOne(current, context);
+    const result = await unwrapOneLayer(current, context);
     if (!result) break;
     layers = [...layers.map((outer) => downgradeOuterSignature(outer, result.layers)), ...result.layers];
     if (result.inside && (result.unwraps || content !== null)) content = result.inside;
     if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
     current = result.inside;
   }
-  return { layers, content, left: leftClosedIn(current, context.onlyVerifies ? 'beside-html' : undefined) };
+  return {
+    layers,
+    content,
+    left: stillProtectedParts(current, context.onlyVerifies ? 'beside-html' : undefined),
+  };
 }
 
 function needsUnwrapping(mail: MailContent): boolean {
   const root = protectedPart(mail);
   if (root !== null) return root.what !== 'signed' || root.form !== 'inline';
-  return leftClosedIn(mail).some(({ what }) => what === 'encrypted');
+  return stillProtectedParts(mail).some(({ what }) => what === 'encrypted');
 }
 
 /**
@@ -67,11 +71,11 @@ function downgradeOuterSignature(outer: LayerReport, inner: readonly LayerReport
       problem: 'around-encryption',
     };
   }
-  return encrypted.some((layer) => layer.outcome === 'opened') ? partOf(outer) : outer;
+  return encrypted.some((layer) => layer.outcome === 'opened') ? asPartialLayer(outer) : outer;
 }
 
 /** Returns null if the entity is not protected. */
-async function openOne(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
+async function unwrapOneLayer(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
   // Some filters replace the whole body with armour and leave the multipart header in place.
   const { contentType, children } = mail.entity;
   if (children.length === 0 && /^multipart\/(?:mixed|alternative|related)$/.test(contentType.value)) {
@@ -95,11 +99,11 @@ async function openOne(mail: MailContent, context: OpenContext): Promise<LayerRe
     case 'message/rfc822':
     case 'message/global': {
       if (!isEncryptedMessage(mail)) return null;
-      const { layers, content, left } = await openAttached(mail, context, openLayers);
+      const { layers, content, left } = await decryptAttachedMessage(mail, context, unwrapLayers);
       return { layers, inside: content, unwraps: content !== null, left };
     }
     case 'multipart/mixed':
-      return openParts(mail, context, openLayers);
+      return openParts(mail, context, unwrapLayers);
     case 'multipart/alternative': {
       const text = armouredAlternative(mail);
       return text && openInlinePgp({ ...mail, entity: text }, context);
@@ -116,7 +120,7 @@ function isSignedDocument(mail: MailContent): boolean {
 }
 
 /** Some gateways lose the media type but keep the file name (RFC 8551 §3.2.1). */
-async function openFile(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
+async function openFile(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
   if (mail.entity.children.length > 0 || isSignedDocument(mail)) return null;
   const found = protectedPart(mail);
   if (found?.form === 'cms' || (found?.form === 'file' && /\.p7m$/i.test(fileNameOf(mail.entity))))
@@ -124,7 +128,7 @@ async function openFile(mail: MailContent, context: OpenContext): Promise<LayerR
   return found?.form === 'file' && found.what === 'encrypted' ? openPgpFile(mail, context) : null;
 }
 
-async function verifySigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
+async function verifySigned(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const technology = signatureTechnology(mail.entity) ?? 'smime';
   if (mail.entity.children.length !== 2 || hasPartInEpilogue(mail.octets, mail.entity))
     return malformedSignature(technology);

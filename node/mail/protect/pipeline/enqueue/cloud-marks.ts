@@ -11,7 +11,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 
 const HEADER_END = '\r\n\r\n';
 
-export async function markCopies(
+export async function addLoopMarks(
   copies: readonly OutgoingCopy[],
   routing: CloudRouting | undefined,
   keys: Pick<KeysPort, 'mac'>,
@@ -22,7 +22,7 @@ export async function markCopies(
       const { followedBy } = copy;
       const markedCopy = await withLoopMarks(copy, routing, keys);
       return followedBy
-        ? { ...markedCopy, followedBy: await markCopies(followedBy, routing, keys) }
+        ? { ...markedCopy, followedBy: await addLoopMarks(followedBy, routing, keys) }
         : markedCopy;
     }),
   );
@@ -62,12 +62,15 @@ function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; piec
   const end = start.indexOf(HEADER_END);
   return {
     header: end < 0 ? null : parseHeader(start.subarray(0, end + 2), 0),
-    pieces: allOf([start], rest),
+    pieces: concatPieces([start], rest),
   };
 }
 
 /** The pieces already read from a message, followed by the rest. */
-export function* allOf(read: readonly Uint8Array[], rest: Iterator<Uint8Array>): Generator<Uint8Array> {
+export function* concatPieces(
+  read: readonly Uint8Array[],
+  rest: Iterator<Uint8Array>,
+): Generator<Uint8Array> {
   yield* read;
   for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
 }

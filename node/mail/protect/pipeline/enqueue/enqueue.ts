@@ -13,7 +13,7 @@ import { withBounceOptions } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type RecipientReport, type RecipientResult, recipientResults } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { allOf, markCopies } from './cloud-marks.ts';
+import { addLoopMarks, concatPieces } from './cloud-marks.ts';
 import { type HoldReason, holdMail } from './quarantine.ts';
 import { queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
 
@@ -28,7 +28,7 @@ export interface Enqueued {
 /** `again`: an earlier attempt may have left holds that no longer apply. */
 export async function enqueueMail(
   mail: ProtectedMail,
-  again: boolean,
+  isRetry: boolean,
   ports: PipelinePorts,
 ): Promise<Enqueued> {
   const { header } = mail;
@@ -58,25 +58,27 @@ export async function enqueueMail(
     const copy: OutgoingCopy = {
       header: {
         ...withBounceOptions(queued, mail, outgoing),
-        ...(needsNoTls(mail.entity.header, envelope) && { ignoresTlsDemands: true }),
+        ...(hasTlsRequiredNo(mail.entity.header, envelope) && { ignoresTlsDemands: true }),
         ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
       },
       pieces: outgoing.pieces,
       untouched: outgoing.copy.untouched,
-      ...(mail.facts.zone === 'inside' ? { writtenBy: writerOf(mail) } : { checked: mail.checked ?? null }),
+      ...(mail.facts.zone === 'inside'
+        ? { writtenBy: authorDomainOf(mail) }
+        : { checked: mail.checked ?? null }),
     };
     const next = outgoing.follows === undefined ? null : smallCopy(copy);
     if (outgoing.mailbox)
       copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index)));
     else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
     else copies.push(next?.copy ?? copy);
-    const served = new Set(addresses);
+    const deliveredTo = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
       // `outgoing.copy` belongs to the group's first recipient.
       const plannedCopy = plans
         .get(planned)
         ?.copies.find(
-          ({ deliverTo }) => served.has(deliverTo) && !(outgoing.beside && deliverTo === planned),
+          ({ deliverTo }) => deliveredTo.has(deliverTo) && !(outgoing.beside && deliverTo === planned),
         );
       const { deliverTo } = plannedCopy ?? outgoing.copy;
       const list = byRecipient.get(planned) ?? [];
@@ -96,13 +98,13 @@ export async function enqueueMail(
   for (const { recipients, ...why } of heldByReason(mail)) {
     holdIds.add((await holdMail(layout, withNotified(mail), mail.octets, recipients, why)).holdId);
   }
-  if (again) {
+  if (isRetry) {
     const all = header.envelope.recipients.map((r) => r.address);
     dropStaleHolds(layout, header.spoolId, all, holdIds);
   }
   // For an adopted message, the failed gateway may already have sent some copies.
   const unsent = unsentCopies(copies, ports.left);
-  await ports.queue.write(await markCopies(unsent, mail.cloud, ports.keys));
+  await ports.queue.write(await addLoopMarks(unsent, mail.cloud, ports.keys));
   const resultOf = recipientResults(mail);
   return {
     recipients: mail.plans.map((plan) =>
@@ -140,7 +142,7 @@ function mailboxCopies(
  * The mail domain that may sign the message: the From domain, if one of our users wrote it. A forwarded external
  * message has no author here, whatever its From says (domain/mail/author.ts).
  */
-function writerOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
+function authorDomainOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
   if (!from || !author) return null;
   const domain = domainOf(from);
   return domain === domainOf(author) ? { domain } : null;
@@ -220,7 +222,7 @@ function recipientReport(
  * `TLS-Required: No` (RFC 8689 §4.1, §5) requests delivery even if the recipient domain's TLS is broken. It is ignored
  * if the message came with REQUIRETLS.
  */
-function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
+function hasTlsRequiredNo(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
   return !requireTls && firstValue(header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
 
@@ -234,21 +236,28 @@ function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly co
     buffered.push(Uint8Array.prototype.slice.call(next.value));
     bytes += next.value.length;
   }
-  return { isSmall: false, copy: { ...copy, pieces: allOf(buffered, pieces) } };
+  return { isSmall: false, copy: { ...copy, pieces: concatPieces(buffered, pieces) } };
 }
 
 /**
  * Drops the copies of an adopted message that the failed gateway has already sent. Their unsent follow-ups are queued
  * on their own.
  */
-export function unsentCopies(copies: readonly OutgoingCopy[], left: ReadonlySet<string>): OutgoingCopy[] {
-  if (left.size === 0) return [...copies];
+export function unsentCopies(
+  copies: readonly OutgoingCopy[],
+  alreadySent: ReadonlySet<string>,
+): OutgoingCopy[] {
+  if (alreadySent.size === 0) return [...copies];
   const unsent = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
-    const { followedBy, ...alone } = copy;
-    const next = (followedBy ?? []).filter(({ header }) => !left.has(header.queueId));
-    if (left.has(copy.header.queueId)) for (const item of next) unsent.set(item.header.queueId, item);
-    else unsent.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
+    const { followedBy, ...withoutFollowUps } = copy;
+    const next = (followedBy ?? []).filter(({ header }) => !alreadySent.has(header.queueId));
+    if (alreadySent.has(copy.header.queueId)) for (const item of next) unsent.set(item.header.queueId, item);
+    else
+      unsent.set(
+        copy.header.queueId,
+        next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps,
+      );
   }
   return [...unsent.values()];
 }

@@ -21,7 +21,7 @@ import { holdMail } from './quarantine.ts';
 
 const FAILURE = 'returned-by-hand';
 const NO_SENDER = 'it cannot be bounced: it has no sender';
-const NOT_WANTED = 'it cannot be bounced: its sender wants no reports';
+const NOTIFY_NEVER = 'it cannot be bounced: its sender wants no reports';
 
 type Ports = Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>;
 
@@ -59,9 +59,9 @@ export async function bounceMail(
     },
     ports,
   );
-  const named = new Set(bounced);
-  const others = recipients.filter((recipient) => !named.has(recipient));
-  const why = sender === null ? NO_SENDER : NOT_WANTED;
+  const bouncedSet = new Set(bounced);
+  const others = recipients.filter((recipient) => !bouncedSet.has(recipient));
+  const why = sender === null ? NO_SENDER : NOTIFY_NEVER;
   // The idempotent step comes first.
   if (others.length > 0) {
     const { sendBack: _, ...rest } = header;
@@ -76,16 +76,18 @@ export async function bounceMail(
     position: facts.position,
     ruleBookPosition: facts.ruleBook.position,
     verdict: NO_PROTECTION,
-    recipients: recipients.map((recipient) => reported(recipient, named.has(recipient) ? null : why)),
+    recipients: recipients.map((recipient) =>
+      recipientReport(recipient, bouncedSet.has(recipient) ? null : why),
+    ),
     ...(report && { reports: [report.header.queueId] }),
     stages: [{ stage: 'relay', us: Math.round((performance.now() - started) * 1000) }],
   };
 }
 
-function reported({ address }: EnvelopeRecipient, heldBecause: string | null): RecipientReport {
-  const known = { recipient: address, rule: null, copies: [] };
-  if (heldBecause !== null) return { ...known, reasons: [heldBecause], end: 'hold', why: heldBecause };
-  return { ...known, reasons: ['bounced by an operator'], end: 'back-to-sender', why: FAILURE };
+function recipientReport({ address }: EnvelopeRecipient, heldBecause: string | null): RecipientReport {
+  const common = { recipient: address, rule: null, copies: [] };
+  if (heldBecause !== null) return { ...common, reasons: [heldBecause], end: 'hold', why: heldBecause };
+  return { ...common, reasons: ['bounced by an operator'], end: 'back-to-sender', why: FAILURE };
 }
 
 /** Parses the header alone. The result has no fields if the header exceeds the limits. */

@@ -22,7 +22,7 @@ import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport } from '../contracts/report.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
-import { markCopies } from './cloud-marks.ts';
+import { addLoopMarks } from './cloud-marks.ts';
 
 const NO_ROUTING: CloudRouting = { in: {}, out: null };
 
@@ -49,7 +49,7 @@ export async function passUnchanged(
     kind: 'mail',
     traceId: spoolId,
   } as const;
-  const copies = await markCopies([{ header: queued, pieces: octets.chunks() }], facts.cloud, ports.keys);
+  const copies = await addLoopMarks([{ header: queued, pieces: octets.chunks() }], facts.cloud, ports.keys);
   if (!ports.left.has(queueId)) await ports.queue.write(copies);
   return {
     spoolId,
@@ -84,21 +84,21 @@ async function passThroughReason(
     const isJournal = firstValue(fields, 'x-ms-journal-report') !== null;
     if (isJournal) return 'a journal report';
     // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
-    const quotes = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
-    if (facts.isBounce) return quotes ? null : 'a delivery report';
+    const quotesOriginal = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
+    if (facts.isBounce) return quotesOriginal ? null : 'a delivery report';
     if (isAutomatic(fields)) return 'an automatic reply';
   }
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
   const loopMarkFor = (destination: CloudDestination): string | undefined =>
     destination.startsWith('in/') ? cloud.inMark : cloud.outMark;
-  const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
+  const hasValidLoopMark = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
     const destination = cloudDestinationOf(address, routing);
     // Mail from one cloud server to another is a separate pass.
     if (destination === null || destination.slice(destination.indexOf('/') + 1) !== cloud.server)
       return false;
     return isValidLoopMark(loopMarkFor(destination), destination, fields, Date.now(), mac);
   };
-  for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
+  for (const recipient of envelope.recipients) if (!(await hasValidLoopMark(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)
     return null;
   return 'already processed by this gateway';

@@ -30,10 +30,10 @@ export async function ruleAlerts(
   const alertAddresses = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
   if (alertAddresses.size === 0 || (await isOwnAlert(mail, ports))) return [];
   const isAutomated = envelope.sender === null || isAutomatic(mail.entity.header);
-  const known = new Map(facts.recipients.map((item) => [item.address, item]));
+  const factsByAddress = new Map(facts.recipients.map((item) => [item.address, item]));
   const notices: OutgoingNotice[] = [];
   for (const to of alertAddresses) {
-    const { isOurs = false, language = 'en', notices: customTexts } = known.get(to) ?? {};
+    const { isOurs = false, language = 'en', notices: customTexts } = factsByAddress.get(to) ?? {};
     if (isAutomated && (!isOurs || isFrom(mail, to))) continue;
     const matchingPlans = pending.filter(({ asks }) => asks?.alertTo.includes(to));
     const tells = [...new Set(matchingPlans.map(noticeOf))];

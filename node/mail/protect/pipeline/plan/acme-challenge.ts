@@ -29,7 +29,7 @@ const REQUIRED_FIELDS = new Set(
 
 const SIZE_MAX = 256 * 1024; // A challenge has only a short explanatory text.
 
-interface Answered {
+interface ChallengeOutcome {
   readonly plans: readonly RecipientPlan[];
   readonly notices: readonly OutgoingNotice[];
 }
@@ -38,7 +38,7 @@ export async function answerChallenge(
   mail: OpenedMail,
   plans: readonly RecipientPlan[],
   ports: PipelinePorts,
-): Promise<Answered> {
+): Promise<ChallengeOutcome> {
   const unchanged = { plans, notices: [] };
   if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX)
     return unchanged;
@@ -50,15 +50,15 @@ export async function answerChallenge(
   const problem = signedHeader(mail, plan.recipient) ? null : await dkimProblemOf(mail, mail.from, ports);
   const { spoolId } = mail.header;
   const { response } = await ports.callMain('challengeResponse', { ...challenge, token, spoolId, problem });
-  const changed = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
+  const updatePlan = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
     plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
   if (problem !== null) {
-    return { ...unchanged, plans: changed({}, `ACME challenge from a CA, not answered: ${problem}`) };
+    return { ...unchanged, plans: updatePlan({}, `ACME challenge from a CA, not answered: ${problem}`) };
   }
   const notices = response === null ? [] : [responseTo(mail, plan.recipient, response, ports)];
   const reason =
     response === null ? 'ACME challenge from a CA, already answered' : 'ACME challenge from a CA';
-  return { plans: changed({ copies: [], end: { kind: 'deleted' } }, reason), notices };
+  return { plans: updatePlan({ copies: [], end: { kind: 'deleted' } }, reason), notices };
 }
 
 /** The plan of the only address in To. Recipients share versions, so each header is parsed once. */

@@ -9,21 +9,22 @@ import { reason } from '#domain/policy/reasons.ts';
 import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { quarantinedIn, skippedRules } from '#node/cluster/shadow/progress.ts';
 
-export function openRecipients(
+export function remainingRecipients(
   header: SpoolHeader,
-  done: PriorProgress,
+  priorProgress: PriorProgress,
 ): { open: SpoolHeader; bounced: SpoolHeader } {
   const all = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
-  const waiting = new Set(done.waiting.map((address) => address.toLowerCase()));
+  const waiting = new Set(priorProgress.waiting.map((address) => address.toLowerCase()));
   // When a rule has redirected the message, the waiting addresses do not identify the pending recipients.
   const isExact = waiting.size > 0 && waiting.isSubsetOf(all);
   const left = header.envelope.recipients.filter(
-    ({ address }) => !done.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
+    ({ address }) =>
+      !priorProgress.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
   );
   const part = (isBounced: boolean): SpoolHeader => {
-    const recipients = left.filter(({ address }) => done.bounced.has(address) === isBounced);
+    const recipients = left.filter(({ address }) => priorProgress.bounced.has(address) === isBounced);
     const addresses = recipients.map(({ address }) => address);
-    const skipped = skippedRules(done.left, addresses);
+    const skipped = skippedRules(priorProgress.left, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
     return {
       ...header,

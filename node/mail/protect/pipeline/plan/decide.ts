@@ -27,13 +27,13 @@ interface DecidedMail {
 export function decideMail(
   mail: MaybeOpened,
   { facts, policyOf }: PolicyContext<PolicySnapshot>,
-  records: boolean,
+  shouldRecord: boolean,
 ): DecidedMail {
   const ruleSetFor = (recipient: string): PolicySnapshot['book'] => policyOf(recipient).book;
-  if (!records) return { plans: planMail(mail, ruleSetFor), record: null };
+  if (!shouldRecord) return { plans: planMail(mail, ruleSetFor), record: null };
   const view = viewOf(mail);
-  const deciding = new Set(view.recipients.map(({ address }) => policyOf(address)));
-  const fields = [...deciding].flatMap((policy) => [...policy.fields]);
+  const policies = new Set(view.recipients.map(({ address }) => policyOf(address)));
+  const fields = [...policies].flatMap((policy) => [...policy.fields]);
   const decided = decideAndRecord(ruleSetFor, view, [...fields, ...facts.draftFields]);
   const record = textOf({
     spoolId: mail.header.spoolId,
@@ -89,11 +89,11 @@ function viewOf(mail: MaybeOpened): DecisionView {
 
 /** Whether the whole message is encrypted, before and after decryption. Recipients share versions, so results are cached. */
 function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
-  const known = new Map<MailContent, boolean>();
+  const cache = new Map<MailContent, boolean>();
   const isWhollyEncrypted = (item: MailContent): boolean => {
     if (!mail.facts.isEncrypted) return false;
-    const found = known.get(item) ?? wholeEncryptionOf(item.octets, item.entity) !== null;
-    known.set(item, found);
+    const found = cache.get(item) ?? wholeEncryptionOf(item.octets, item.entity) !== null;
+    cache.set(item, found);
     return found;
   };
   // Decrypting an incoming message is proof enough, and saves reading it once more.

@@ -26,7 +26,7 @@ export const isOnlyAddressee = (mail: Addressed, recipient: string): boolean =>
   onlyAddressee(mail) === addressKey(recipient);
 
 /** Only internal senders can give commands. */
-export const asksWebmailReset = ({ facts }: Addressed, command: string | undefined): boolean =>
+export const requestsWebmailReset = ({ facts }: Addressed, command: string | undefined): boolean =>
   command !== undefined && facts.author !== null && wordsInBraces(facts.subject).includes(command);
 
 /** Without a single addressee, the message bounces for those whose password the command could mean. */
@@ -35,7 +35,7 @@ export function bounceAmbiguousReset(
   plans: readonly RecipientPlan[],
   { webmailReset, pdfPolicy }: Pick<FactsResponse, 'webmailReset' | 'pdfPolicy'>,
 ): readonly RecipientPlan[] {
-  const webmail = asksWebmailReset(mail, webmailReset);
+  const webmail = requestsWebmailReset(mail, webmailReset);
   const pdf = mail.facts.author !== null && pdfCommandsOf(mail.facts.subject, pdfPolicy.commands).reset;
   if ((!webmail && !pdf) || onlyAddressee(mail) !== null) return plans;
   return plans.map((plan) => {

@@ -24,18 +24,18 @@ interface Planning {
 /** Throws if the message has to wait in the spool for a directory or a key lookup. */
 export async function planDelivery(
   mail: OpenedMail,
-  known: PolicyContext<PolicySnapshot>,
+  policyContext: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<Planning> {
   const { session, releasedAtMs } = mail.header;
-  const decided = decideMail(mail, known, ports.settings.recordsDecisions);
+  const decided = decideMail(mail, policyContext, ports.settings.recordsDecisions);
   let plans = keepQuarantined(decided.plans, ports.left);
   waitForDirectory(plans, session.receivedAtMs, Date.now());
   const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
   plans = waitForLookups(plans, waitedMs, ports.settings.lookups?.waitMs ?? 0);
   const challenge = await answerChallenge(mail, plans, ports);
   plans = await handleRecall(mail, challenge.plans, ports);
-  plans = bounceAmbiguousReset(mail, plans, known.facts);
+  plans = bounceAmbiguousReset(mail, plans, policyContext.facts);
   plans = await makeKeys(plans, session.zone, ports);
   return { mail: { ...mail, plans }, notices: challenge.notices, record: decided.record };
 }

@@ -67,16 +67,16 @@ export async function handleRecall(
   };
   const gatewayPlans = new Set(plans.filter(isGateway));
   if (gatewayPlans.size === 0) return plans;
-  const withEnd = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
+  const withOutcome = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
     plans.map((plan) =>
       gatewayPlans.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
     );
   if (author === null || !mayAutoReply(mail.header.envelope.sender, header))
-    return withEnd({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
+    return withOutcome({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
   if (notice && (await isRecalled(mail, author, notice, ports)))
-    return withEnd({ kind: 'deleted' }, 'a request to recall a webmail message');
+    return withOutcome({ kind: 'deleted' }, 'a request to recall a webmail message');
   const failure: FailureName = notice ? 'not-recalled' : 'gateway-address';
-  return withEnd(
+  return withOutcome(
     { kind: 'back-to-sender', failure, text: '' },
     'addressed to the gateway, but not a valid recall request',
   );

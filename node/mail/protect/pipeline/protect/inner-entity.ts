@@ -23,8 +23,8 @@ export function innerEntity(
 ): InnerEntity {
   const prepared = prepareForSigning(version.octets, version.entity, purpose);
   const { encoding, charset } = prepared;
-  const outside = version.hidesSubject ? 'hidden' : policy;
-  const header = protectHeader(version.entity, encoding, encrypts, outside, charset);
+  const outerHeaderPolicy = version.hidesSubject ? 'hidden' : policy;
+  const header = protectHeader(version.entity, encoding, encrypts, outerHeaderPolicy, charset);
   return {
     outerFields: header.outer,
     sevenBit: prepared.sevenBit && header.sevenBit,

@@ -25,8 +25,8 @@ interface Separated {
 export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: PipelinePorts): Separated | null {
   const { copy, version } = group;
   const { octets, entity } = version;
-  const [reader = ''] = group.encryptTo;
-  const answer = mail.mailboxes.get(reader)?.answer;
+  const [recipient = ''] = group.encryptTo;
+  const answer = mail.mailboxes.get(recipient)?.answer;
   if (!copy.linksFiles || answer?.kind !== 'ready') return null;
   // Key files stay attached, because the recipient's mail client imports them from the message.
   const ownKeys = new Set(Object.values(mail.keyFiles).flatMap((files) => files.map(({ name }) => name)));
@@ -38,7 +38,7 @@ export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: Pipeline
     files: files.map((file) => ({ name: fileNameOf(file), sizeBytes: fileBytes(file) })),
     link,
     untilMs: mail.header.session.receivedAtMs + answer.keepDays * DAY_MS,
-    address: reader,
+    address: recipient,
     sender: answer.isChosen ? null : answer.sharedBy,
   });
   const pieces = replaceFilesWithLink(octets, entity, new Set(files), { text, link }, newBoundary);

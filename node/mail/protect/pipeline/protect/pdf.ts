@@ -31,7 +31,9 @@ import type {
 import { sealForMailbox, webmailHeader } from './webmail.ts';
 
 /** The button may link to the online copy instead of the reply form. */
-type Ready = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
+type ReadyResponse = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & {
+  readonly reply: PdfButton | null;
+};
 
 export function pdfProtector(
   mail: RewrittenMail,
@@ -46,11 +48,18 @@ export function pdfProtector(
     const access = mail.passwords.get(group.encryptTo[0] ?? '');
     if (access?.answer.kind !== 'ready' || !access.password)
       throw new Error('no PDF password for the recipient');
-    const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, access, sender, ports);
-    const answer = read ? { ...access.answer, reply: read.button } : access.answer;
+    const onlineCopy = pdfOnline(
+      mail,
+      { ...version, ...unpackedForPdf(version) },
+      group,
+      access,
+      sender,
+      ports,
+    );
+    const answer = onlineCopy ? { ...access.answer, reply: onlineCopy.button } : access.answer;
     const { carrier, note } = await buildCarrier(version, group, answer, access.password);
     if (!('octets' in carrier)) return carrier;
-    const extras = { ...(note && { note }), ...(read && { online: read.letter }) };
+    const extras = { ...(note && { note }), ...(onlineCopy && { online: onlineCopy.letter }) };
     const { sign } = group.copy.protection;
     if (!sign) return { pieces: carrier.octets.chunks(), sevenBit: true, ...extras };
     const copy = { ...group.copy, protection: { ...group.copy.protection, encrypt: null } };
@@ -61,7 +70,7 @@ export function pdfProtector(
   async function buildCarrier(
     version: Version,
     group: CopyGroup,
-    answer: Ready,
+    answer: ReadyResponse,
     password: string,
   ): Promise<{ carrier: Version | Protected; note: Reason | null }> {
     const language = answer.partnerLanguage;
@@ -130,7 +139,7 @@ function pdfOnline(
   version: Version,
   group: CopyGroup,
   { answer, mailbox }: PdfAccess,
-  writer: string,
+  sender: string,
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): ReadOnline | null {
   if (answer.kind !== 'ready' || !answer.online || !mailbox) return null;
@@ -143,7 +152,7 @@ function pdfOnline(
     ...{ series: 1, changes: 1, isClosed: false, language: answer.partnerLanguage, ofPdf: true },
   };
   const header = {
-    ...webmailHeader(version, writer, atMs),
+    ...webmailHeader(version, sender, atMs),
     ...(answer.reply && { answerAt: answer.reply.address }),
   };
   const item = { name, atMs, expiresAtMs: untilMs };

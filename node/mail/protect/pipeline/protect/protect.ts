@@ -37,7 +37,7 @@ import { smimeProtector } from './smime.ts';
 import { webmailProtector } from './webmail.ts';
 
 const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for external mail. Other providers allow less.
-const GROWTH = 1.37; // Base64 including line endings (RFC 2045 §6.8).
+const BASE64_EXPANSION = 1.37; // Base64 including line endings (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
   registration: 'the recipient was asked to choose a password',
@@ -61,10 +61,10 @@ export async function protectMail(
   };
   const { outgoing, returned, held } = await protectCopies(mail, protectors, keysOf, ports);
   for (const [recipient, { answer }] of mail.passwords) {
-    if (answer.kind === 'waits') held.push(waiting(mail, recipient, 'PDF', answer.why));
+    if (answer.kind === 'waits') held.push(heldForPassword(mail, recipient, 'PDF', answer.why));
   }
   for (const [recipient, { answer }] of mail.mailboxes) {
-    if (answer.kind === 'waits') held.push(waiting(mail, recipient, 'mailbox', answer.why));
+    if (answer.kind === 'waits') held.push(heldForPassword(mail, recipient, 'mailbox', answer.why));
   }
   for (const plan of mail.plans) {
     const recipient = recipientOf(mail, plan.recipient);
@@ -108,15 +108,15 @@ async function protectCopies(
   protectors: Readonly<Record<Method, Protector>>,
   keysOf: ReadonlyMap<string, RecipientKeys>,
   ports: PipelinePorts,
-  waits: ReadonlyMap<string, string> = new Map(),
+  blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
   const outgoing: OutgoingMail[] = [];
   const returned: ReturnedRecipient[] = [];
-  const held = [...waits].map(([address, reason]): HeldRecipient => {
+  const held = [...blocked].map(([address, reason]): HeldRecipient => {
     return { recipient: recipientOf(mail, address), reason, waitsFor: [] };
   });
   // As in planning, the first step that fails ends the rule for its recipient.
-  const ended = new Set(waits.keys());
+  const ended = new Set(blocked.keys());
   for (const planned of mail.groups) {
     const whole = withoutEnded(planned, ended);
     if (whole === null) continue;
@@ -126,7 +126,7 @@ async function protectCopies(
     const { sign, encrypt, toClient } = group.copy.protection;
     const method = encrypt ?? sign;
     const done: Protected = method
-      ? await protectors[method](group.version, group, toClient ? recipients.map(asClient) : recipients)
+      ? await protectors[method](group.version, group, toClient ? recipients.map(withClientKeys) : recipients)
       : { pieces: group.version.octets.chunks(), sevenBit: false };
     if ('pieces' in done) {
       const zone = recipients.every((r) => r.isOurs) ? 'inside' : 'outside';
@@ -140,8 +140,8 @@ async function protectCopies(
     } else if (group.copy.protectFor !== undefined) {
       // Start over and hold the recipient's own copy too; otherwise the sender would get a bounce for it.
       const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
-      const more = group.plannedFor.map((address) => [address, why] as const);
-      return protectCopies(mail, protectors, keysOf, ports, new Map([...waits, ...more]));
+      const newlyBlocked = group.plannedFor.map((address) => [address, why] as const);
+      return protectCopies(mail, protectors, keysOf, ports, new Map([...blocked, ...newlyBlocked]));
     } else if (!isExtraDelegateCopy(mail, group)) {
       for (const address of group.plannedFor) {
         ended.add(address);
@@ -190,8 +190,9 @@ function noteOf(version: Version, isClear: boolean, result: Reason = ''): { read
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
     ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
   ];
-  const taken = takenOut && isClear ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
-  const all = [...taken, ...notes, ...converted, ...(result === '' ? [] : [result])];
+  const removedKeyNotes =
+    takenOut && isClear ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
+  const all = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
   return all.length === 0 ? {} : { note: joinReasons(all) };
 }
 
@@ -203,14 +204,14 @@ const isExtraDelegateCopy = ({ plans }: PlannedMail, { copy: { deputyFor } }: Co
   );
 
 /** Substitutes the keys of the recipient's own mail client for those held by the gateway. */
-const asClient = (recipient: RecipientKeys): RecipientKeys => ({
+const withClientKeys = (recipient: RecipientKeys): RecipientKeys => ({
   ...recipient,
   certificate: recipient.client?.certificate ?? null,
   openPgpKey: recipient.client?.openPgpKey ?? null,
 });
 
 /** The reason names the recipient, so that each is held and released separately. */
-function waiting(
+function heldForPassword(
   mail: PlannedMail,
   recipient: string,
   what: 'PDF' | 'mailbox',
@@ -242,7 +243,7 @@ export function withCloudSizeLimit(protector: Protector, routing: CloudRouting |
   if (!routing) return protector;
   return async (version, group, recipients) => {
     const passesCloud = group.recipients.some(({ address }) => cloudDestinationOf(address, routing) !== null);
-    const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
+    const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? BASE64_EXPANSION : 1);
     if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
       return {
         failure: 'message-too-large',

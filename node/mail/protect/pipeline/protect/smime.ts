@@ -72,8 +72,8 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     variant: string,
   ): Promise<Content> {
     if (!versions.includes(version)) versions.push(version);
-    const by = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
-    const key = `${versions.indexOf(version)}|${opaque}|${by}|${variant}`;
+    const signerId = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
+    const key = `${versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
     const result = signed.get(key) ?? (opaque ? signedOpaque(inner, request) : signedClear(inner, request));
     signed.set(key, result);
     return result;
@@ -95,11 +95,11 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       const signer = await findSigner(protection.signAs, recipients);
       const scheme = signer && chooseScheme(signer.certificate, capabilitiesOf(recipients));
       if (!scheme) return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
-      const exact = recipients.find((item) => item.exactProfile)?.exactProfile;
-      if (exact && scheme.scheme !== 'rsa-pss')
+      const strictProfile = recipients.find((item) => item.exactProfile)?.exactProfile;
+      if (strictProfile && scheme.scheme !== 'rsa-pss')
         return {
           failure: 'sender-key-missing',
-          detail: `the profile ${exact} needs an RSA key of the sender`,
+          detail: `the profile ${strictProfile} needs an RSA key of the sender`,
         };
       const request: SignRequest = { ...signer, scheme, ...(stamper && { stamp: stamper.stamp }) };
       const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
@@ -123,9 +123,9 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
     }
     try {
-      const sending = chooseEncryptionAlgorithms(recipientCapabilities);
-      const enveloped = envelop(content ?? contentOf(inner), sending);
-      const type = isAuthenticated(sending.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
+      const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
+      const enveloped = envelop(content ?? contentOf(inner), algorithms);
+      const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       return { pieces: pkcs7Mime(inner.outerFields, type, enveloped.chunks()), sevenBit: true, ...note };
     } catch (error) {
       if (!(error instanceof RecipientKeyError)) throw error;

@@ -28,15 +28,15 @@ const NAME_CHARS_MAX = 200;
 /** Excludes the subject, which like the body is stored only in the mailbox. */
 const IDENTIFYING_FIELDS = ['from', 'to', 'date', 'message-id'];
 
-type Ready = Extract<MailboxResponse, { kind: 'ready' }>;
+type ReadyMailbox = Extract<MailboxResponse, { kind: 'ready' }>;
 
 export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Protector {
   const { spoolId, session } = mail.header;
   const writer = responsibleSender(mail) ?? ''; // The plan never chooses webmail for a message without a sender.
 
   return async (version, { encryptTo, index, copy }) => {
-    const [reader = ''] = encryptTo;
-    const access = mail.mailboxes.get(reader);
+    const [recipient = ''] = encryptTo;
+    const access = mail.mailboxes.get(recipient);
     if (access?.answer.kind !== 'ready') throw new Error('no mailbox for the recipient');
     const { record, servers, keepDays, announceAtMs } = access.answer;
     const { spoolPublicKey, scratch } = ports.settings.layout;
@@ -44,36 +44,44 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     const { receivedAtMs: atMs } = session;
     const header = webmailHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
-    const sealedMetadata = sealMetadata(metadataOf(mail, header, name, reader), readFileSync(spoolPublicKey));
+    const sealedMetadata = sealMetadata(
+      metadataOf(mail, header, name, recipient),
+      readFileSync(spoolPublicKey),
+    );
     const item = {
       ...{ name, about: sealedMetadata, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
       ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
     };
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
-    const announcement = isAnnounced ? buildAnnouncement(reader, access.answer, name) : null;
+    const announcement = isAnnounced ? buildAnnouncement(recipient, access.answer, name) : null;
     return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, announcement } };
   };
 
   /** Sent in the sender's name, the only one that the recipient knows. */
   function buildAnnouncement(
-    reader: string,
-    { url, partnerLanguage, isChosen, sharedBy }: Ready,
+    recipient: string,
+    { url, partnerLanguage, isChosen, sharedBy }: ReadyMailbox,
     name: string,
   ): OutgoingNotice {
-    const key = `webmail ${addressKey(reader)}`;
+    const key = `webmail ${addressKey(recipient)}`;
     const link = `${url.replace(/\/+$/, '')}/letters/${name}`;
-    const unknown = sharedBy === null ? ('separately' as const) : { sharedBy };
-    const facts = { sender: writer, link, address: reader, password: isChosen ? ('own' as const) : unknown };
+    const passwordSource = sharedBy === null ? ('separately' as const) : { sharedBy };
+    const facts = {
+      sender: writer,
+      link,
+      address: recipient,
+      password: isChosen ? ('own' as const) : passwordSource,
+    };
     const pieces = buildNotice({
       from: writer,
-      to: reader,
+      to: recipient,
       ...newMessageNotice(partnerLanguage, facts),
       nowMs: Date.now(),
-      messageId: noticeId(mail, [key, reader], ports),
+      messageId: noticeId(mail, [key, recipient], ports),
       kind: 'auto-generated',
     });
-    return { key, kind: 'mail', sender: writer, to: reader, zone: 'outside', pieces };
+    return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', pieces };
   }
 }
 
@@ -123,10 +131,10 @@ function metadataOf(
   mail: RewrittenMail,
   { writer, subject, messageId, atMs }: MessageHeader,
   item: string,
-  reader: string,
+  recipient: string,
 ): MessageMetadata {
   const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
-  const receipt = receiptFor(mail, writer, reader);
+  const receipt = receiptFor(mail, writer, recipient);
   return { v: 1, item, sender: writer, subject: isHidden ? '' : subject, messageId, atMs, receipt };
 }
 

@@ -31,20 +31,20 @@ export function withStatusInBody(
   version: Version,
   { place: position, language, own: customText, isFromOutside, scratch }: BodyStatus,
 ): Version {
-  const written = (pieces: Iterable<Uint8Array>): Version =>
+  const reparse = (pieces: Iterable<Uint8Array>): Version =>
     withContent(version, entityOfPieces(pieces, scratch));
   const phrases = noticePhrases(customText ? [customText.text] : []);
   let clean = version;
   for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
     const pieces = withoutForgedNotice(clean.octets, clean.entity, phrases);
     if (pieces === null) break;
-    clean = written(pieces);
+    clean = reparse(pieces);
   }
   const status = statusReport(clean.verdict, clean.entity.header, clean.takenOut ?? [], language);
   if (status === '') return clean;
   const notice = { text: bodyNotice(status, language, customText) };
   const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
-  return pieces === null ? clean : written(pieces);
+  return pieces === null ? clean : reparse(pieces);
 }
 
 /** Tells the reader, in the text of the message, what a conversion could not carry over. */

@@ -7,7 +7,7 @@ import { NO_PDF_COMMANDS, pdfCommandsOf } from '#domain/partners/pdf/subject-com
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess } from '../contracts/rewritten-mail.ts';
-import { asksWebmailReset, isOnlyAddressee } from '../plan/password-reset.ts';
+import { isOnlyAddressee, requestsWebmailReset } from '../plan/password-reset.ts';
 
 /** Runs before any copy is built, so that a recipient who must wait gets no copy now and none twice later. */
 export async function requestPdfPasswords(
@@ -57,7 +57,7 @@ export async function requestMailboxes(
   const sender = responsibleSender(mail);
   if (sender === null) return access;
   const { spoolId } = mail.header;
-  const wantsReset = asksWebmailReset(mail, webmailReset);
+  const wantsReset = requestsWebmailReset(mail, webmailReset);
   for (const { recipient, copies } of mail.plans) {
     if (!copies.some((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles)) continue;
     const reset = wantsReset && isOnlyAddressee(mail, recipient);

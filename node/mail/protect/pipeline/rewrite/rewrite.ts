@@ -95,19 +95,19 @@ export async function rewriteGroups(
   policy: RewritePolicy,
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
-  const known = keysByAddress(facts);
-  const languageOf = (address = ''): Language => known.get(address)?.language ?? 'en';
+  const recipientKeys = keysByAddress(facts);
+  const languageOf = (address = ''): Language => recipientKeys.get(address)?.language ?? 'en';
   const traits: RecipientTraits = {
     abilities: (address) => {
-      const { capabilities = null, exactProfile = '' } = known.get(address) ?? {};
+      const { capabilities = null, exactProfile = '' } = recipientKeys.get(address) ?? {};
       return `${compatibilityClass(capabilities)} ${exactProfile}`;
     },
     // A mail domain may have custom status texts.
     language: (address) =>
-      known.get(address)?.notices
+      recipientKeys.get(address)?.notices
         ? `${languageOf(address)} ${address.split('@').at(-1)}`
         : languageOf(address),
-    organisation: (address) => known.get(address)?.ruleBook.organisation ?? '',
+    organisation: (address) => recipientKeys.get(address)?.ruleBook.organisation ?? '',
   };
   const keyFiles = await keyFilesFor(planned, ports);
   const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
@@ -123,22 +123,23 @@ export async function rewriteGroups(
     // With a PDF, the keys are attached to the carrier, where the recipient's client can find them.
     const isPdf = group.copy.protection.encrypt === 'pdf';
     const files = isPdf ? [] : filesOfKinds(keyFiles, group.copy.keys);
-    const toOurs = group.encryptTo.every((address) => known.get(address)?.isOurs);
+    const toOurs = group.encryptTo.every((address) => recipientKeys.get(address)?.isOurs);
     const detachKeys = toOurs && group.plannedFor.every((address) => policy.detachKeys(address));
     const [first = ''] = group.plannedFor; // All members of a group belong to the same organisation.
-    const [reader = ''] = group.encryptTo;
+    const [firstRecipient = ''] = group.encryptTo;
     const commands = policy.commands(first);
     const unpackWinmail = policy.unpackWinmail(first);
-    const isForOwnProgram = group.encryptTo.every((address) => hasOwnKey(known.get(address)));
+    const isForOwnProgram = group.encryptTo.every((address) => hasOwnKey(recipientKeys.get(address)));
     const common = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
-    const language = (known.get(reader)?.isOurs ? null : facts.senderLanguage) ?? languageOf(reader);
+    const language =
+      (recipientKeys.get(firstRecipient)?.isOurs ? null : facts.senderLanguage) ?? languageOf(firstRecipient);
     const settings = { ...common, language, files };
     const version = await rewriteVersion(group, mail, settings, ports);
     const place = group.copy.verify?.inBody;
     const bodyStatus = place && {
       place,
       language,
-      own: known.get(reader)?.notices?.body,
+      own: recipientKeys.get(firstRecipient)?.notices?.body,
       isFromOutside: mail.facts.zone === 'outside' || isResent(mail, group),
       scratch: ports.settings.layout.scratch,
     };
@@ -241,17 +242,17 @@ export async function rewriteVersion(
 const isResent = ({ facts }: PlannedMail, { version, copy }: CopyGroup): boolean =>
   facts.zone === 'inside' && (version.opened || (copy.verify !== null && version.verdict.layers.length > 0));
 
-const hasOwnKey = (reader?: RecipientKeys): boolean =>
-  Boolean(reader?.client?.certificate ?? reader?.client?.openPgpKey);
+const hasOwnKey = (firstRecipient?: RecipientKeys): boolean =>
+  Boolean(firstRecipient?.client?.certificate ?? firstRecipient?.client?.openPgpKey);
 
 /** A missing key is not tagged as a problem if the recipient's own client has one. */
 function tagForOwnClient(
   { tagSubject }: NonNullable<Copy['verify']>,
   { layers, left }: Verdict,
 ): boolean | 'problems' {
-  const closed = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
+  const undecrypted = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
   const isForOthers =
-    closed.length > 0 && closed.every((layer) => 'outcome' in layer && layer.outcome === 'no-key');
+    undecrypted.length > 0 && undecrypted.every((layer) => 'outcome' in layer && layer.outcome === 'no-key');
   return tagSubject === 'problems' && !left && isForOthers ? false : tagSubject;
 }
 
@@ -277,12 +278,12 @@ async function ownAutocrypt(
 }
 
 /** Outlook repeats the subject in Thread-Topic. */
-const SUBJECTS = ['Subject', 'Thread-Topic'];
+const SUBJECT_FIELDS = ['Subject', 'Thread-Topic'];
 
 /** A subject that `edit` leaves unchanged keeps its bytes. */
 function withSubject(version: Version, edit: (subject: string) => string): Version {
   const { header } = version.entity;
-  const edits = SUBJECTS.flatMap((name) => {
+  const edits = SUBJECT_FIELDS.flatMap((name) => {
     const key = name.toLowerCase();
     const texts = fieldsNamed(header, key).map(({ value }) => cleanLine(decodeEncodedWords(value)));
     const [first = ''] = texts;

@@ -17,7 +17,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
@@ -42,7 +42,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     const header = {
       envelope: { recipients: all.map((address) => ({ address })) },
     } as unknown as SpoolHeader;
-    return (done ? openRecipients(header, done).open : header).envelope.recipients.map(
+    return (done ? remainingRecipients(header, done).open : header).envelope.recipients.map(
       ({ address }) => address,
     );
   }

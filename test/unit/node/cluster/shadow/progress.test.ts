@@ -15,7 +15,7 @@ import {
   releasedMarker,
   waitingMarkers,
 } from '#node/cluster/shadow/progress.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const spoolId = newSpoolId('a', 1, Date.now());
@@ -96,7 +96,12 @@ describe('an adopted message', () => {
   } as unknown as SpoolHeader;
   const addressesFor = (waiting: string[], bounced: string[] = []): string[][] =>
     Object.values(
-      openRecipients(header, { recipients: new Set(), left: new Set(), waiting, bounced: new Set(bounced) }),
+      remainingRecipients(header, {
+        recipients: new Set(),
+        left: new Set(),
+        waiting,
+        bounced: new Set(bounced),
+      }),
     ).map(({ envelope }) => envelope.recipients.map(({ address }) => address));
 
   it('goes on for the addresses that it waited for, and is bounced as an operator has ordered', () => {
@@ -109,8 +114,8 @@ describe('an adopted message', () => {
       left: new Set([releasedMarker('x', 'Review')]),
       bounced: new Set<string>(),
     };
-    assert.deepEqual(openRecipients(header, { ...done, waiting: ['x'] }).open.pastRules, ['Review']);
-    assert.equal(openRecipients(header, { ...done, waiting: ['x', 'z'] }).open.pastRules, undefined);
+    assert.deepEqual(remainingRecipients(header, { ...done, waiting: ['x'] }).open.pastRules, ['Review']);
+    assert.equal(remainingRecipients(header, { ...done, waiting: ['x', 'z'] }).open.pastRules, undefined);
   });
 
   it('goes on for all recipients when it waited for an address that a rule has chosen', () => {
