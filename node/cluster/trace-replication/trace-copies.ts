@@ -17,7 +17,7 @@ import {
   type PeerRequest,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';

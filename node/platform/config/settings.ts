@@ -8,9 +8,9 @@ import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
-import { RETENTION_DAYS_MAX } from './kept-days.ts';
 import { alertSettings, logSettings } from './monitoring-settings.ts';
 import { proxySettings } from './proxy-settings.ts';
+import { RETENTION_DAYS_MAX } from './retention.ts';
 import { sendSettings } from './send-settings.ts';
 import {
   filePath,

@@ -16,9 +16,9 @@ import {
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
   decodeCertificates,
   encodeCertificates,

@@ -37,6 +37,7 @@ import {
   knownMemberOf,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
+import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import { administrationAccess, etcdPrefix, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
@@ -49,7 +50,6 @@ import {
   startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
-import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from './gather-survivors.ts';

@@ -24,10 +24,10 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { etcdFolder, etcdTrustIsCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
   decodeCertificates,
   encodeCertificates,

@@ -28,7 +28,7 @@ import { pause } from '#node/storage/ledger/client.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { loadKeyRing } from './member-log.ts';
-import { openReadOnly, type ReadOnlyLedger } from './open-frozen.ts';
+import { openReadOnly, type ReadOnlyLedger } from './open-read-only.ts';
 import { runMember } from './run-member.ts';
 
 const RETRY_MS = 5000; // Retry interval for starting or adopting a generation.

@@ -15,6 +15,7 @@ import { votes } from '#domain/cluster/gateway-role.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { renewOwnCertificates } from '#node/cluster/membership/authorities/own-certificates.ts';
+import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import {
   administrationAccess,
   etcdEndpoints,
@@ -33,7 +34,6 @@ import {
   etcdHasData,
   startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ClusterKeyRotation, type KeyRotationPorts } from './known-keys.ts';

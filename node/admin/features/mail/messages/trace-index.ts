@@ -11,7 +11,7 @@
 import { mkdirSync } from 'node:fs';
 import { ClassicLevel } from 'classic-level';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';

@@ -1,7 +1,7 @@
 /** Procedures for past decisions: replaying one, and testing the draft rules against recent ones. */
 import { z } from 'zod';
 import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 
 const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;

@@ -8,7 +8,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

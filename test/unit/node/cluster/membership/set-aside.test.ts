@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/set-aside.ts';
+import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-aside-'));

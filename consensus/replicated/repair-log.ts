@@ -4,15 +4,15 @@
  * reports the damage. The quorum is the etcd cluster that orders the log.
  */
 import { join } from 'node:path';
-import { type Head, LogError, type Position } from '../event-log.ts';
-import { readHeadFile } from '../head-file.ts';
-import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
-import type { LevelDatabase } from '../level-database.ts';
-import { HEAD_KEY } from '../level-keys.ts';
-import { LevelStore, type StoreOptions } from '../level-store.ts';
-import { tablesProblem } from '../leveldb/check-tables.ts';
-import { decodeState } from '../log-state.ts';
-import type { PeerLog } from '../peer-log.ts';
+import { type Head, LogError, type Position } from '#consensus/event-log.ts';
+import { readHeadFile } from '#consensus/head-file.ts';
+import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
+import type { LevelDatabase } from '#consensus/level-database.ts';
+import { HEAD_KEY } from '#consensus/level-keys.ts';
+import { LevelStore, type StoreOptions } from '#consensus/level-store.ts';
+import { tablesProblem } from '#consensus/leveldb/check-tables.ts';
+import { decodeState } from '#consensus/log-state.ts';
+import type { PeerLog } from '#consensus/peer-log.ts';
 import { QuorumEvents } from './quorum-events.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { finishRebuild, rebuildLog } from './rebuild-log.ts';
