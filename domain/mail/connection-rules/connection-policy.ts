@@ -1,7 +1,7 @@
 /**
  * The connection policy: the ordered connection rules and the global receive limits.
  *
- * Stream `door`. Each is replaced as a whole, so that no message is ever checked against a partial change.
+ * Each is replaced as a whole, so that no message is ever checked against a partial change.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { ConnectionRule } from './connection-rule.ts';

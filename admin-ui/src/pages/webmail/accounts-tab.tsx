@@ -1,7 +1,4 @@
-/**
- * The webmail accounts of external users, with the state and actions of each. An account is `told` while it has a generated
- * password, and `chosen` once its user has set one.
- */
+/** The webmail accounts of external users, with the state and actions of each. */
 
 import { Group, Menu, SimpleGrid, Stack } from '@mantine/core';
 import {
@@ -87,7 +84,7 @@ type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 
 const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   invited: 'calm',
-  told: 'calm', // legacy name
+  told: 'calm', // legacy name: the account still has its generated password
   chosen: 'good',
   closed: 'none',
 };

@@ -1,4 +1,4 @@
-/** `sealgate connection-rules`: which clients may connect over SMTP, and within which limits. The API calls these rules `door`. */
+/** `sealgate connection-rules`: which clients may connect over SMTP, and within which limits. */
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';

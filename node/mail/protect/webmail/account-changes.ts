@@ -4,7 +4,7 @@
  *
  * One gateway runs this job. A change is recorded as published after it is queued; a crash in between sends it again,
  * which is harmless.
- * In the stored account, `untold` is the change that awaits publication and `told` the last one published.
+ * In the stored account, `untold` is the change that awaits publication.
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {

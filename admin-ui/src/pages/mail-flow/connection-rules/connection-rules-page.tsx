@@ -1,4 +1,4 @@
-/** The connection rules, global limits, a rule test and recent rejections. The API calls them `door`. */
+/** The connection rules, global limits, a rule test and recent rejections. */
 
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
