@@ -1,13 +1,37 @@
 /** The API client. It is typed by the server's router, which is the only thing the admin UI imports from the server. */
 
-import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
+import { createTRPCClient, httpBatchLink, TRPCClientError, type TRPCLink } from '@trpc/client';
+import { observable } from '@trpc/server/observable';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
-import { confirmationLink } from './confirmation.ts';
 import { VIEWED_AT } from './past.ts';
 
 const IDLE_AFTER_MS = 60_000; // After this long without input, background refreshes no longer keep the session alive.
 const BATCH_CALLS_MAX = 20; // The server's limit.
 const URL_CHARS_MAX = 3_500; // The server accepts up to 4,000 characters in a path parameter.
+
+/** Resolves to whether the operator has re-authenticated. */
+let prompt = (): Promise<boolean> => Promise.resolve(false);
+
+export function setConfirmationPrompt(handler: typeof prompt): void {
+  prompt = handler;
+}
+
+/** Handles calls that require re-authentication: prompts the operator once, then repeats the call. */
+const confirmationLink: TRPCLink<AdminRouter> =
+  () =>
+  ({ op, next }) =>
+    observable((observer) => {
+      let call = next(op).subscribe({
+        next: (response) => observer.next(response),
+        complete: () => observer.complete(),
+        async error(error) {
+          const isConfirmed = error.data?.refusal === 'needs-confirmation' && (await prompt());
+          if (isConfirmed) call = next(op).subscribe(observer);
+          else observer.error(error);
+        },
+      });
+      return () => call.unsubscribe();
+    });
 
 let lastInputMs = Date.now();
 function recordInput(): void {

@@ -1,5 +1,5 @@
 /** Queries that several pages share. */
-import { queryOptions } from '@tanstack/react-query';
+import { queryOptions, useQuery } from '@tanstack/react-query';
 import { api } from './client.ts';
 
 export const overviewQuery = queryOptions({
@@ -36,3 +36,9 @@ export const directoryListsQuery = queryOptions({
   queryKey: ['directory', 'lists'],
   queryFn: () => api.directory.lists.query(),
 });
+
+/** The port on which this gateway accepts internal mail, for use in help texts. An ellipsis until it is known. */
+export function useInsidePort(): string {
+  const { data } = useQuery(overviewQuery);
+  return String(data?.status.listeners.find(({ zone }) => zone === 'inside')?.port ?? '…');
+}

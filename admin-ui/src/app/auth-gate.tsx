@@ -4,7 +4,7 @@ import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
 import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { setConfirmationPrompt } from '../api/confirmation.ts';
+import { setConfirmationPrompt } from '../api/client.ts';
 import { VIEWED_AT } from '../api/past.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { PasswordForm } from '../auth/password-form.tsx';
@@ -17,7 +17,7 @@ import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
 const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
-const TwoFactorSetupPage = lazy(() => import('../auth/two-factor-setup-page.tsx'));
+const TwoFactorSetupPage = lazy(() => import('../auth/two-factor-settings.tsx'));
 
 export function AuthGate() {
   const { t } = useTranslation();

@@ -8,7 +8,7 @@ import { api } from '../api/client.ts';
 import { stopClockAt, urlAt } from '../api/past.ts';
 import { SessionContext, useSession } from '../auth/use-session.ts';
 import { ErrorNotice } from '../components/notice.tsx';
-import { ReplayProgress } from '../components/replay-progress.tsx';
+import { ReplayProgress } from '../components/point-in-time.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
 import { Caption, RowTitle } from '../components/text.tsx';

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { urlAt, VIEWED_AT } from '../api/past.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { StackForm } from '../components/forms.tsx';
-import { PointInTimeFields } from '../components/point-in-time-fields.tsx';
+import { PointInTimeFields } from '../components/point-in-time.tsx';
 import { BodyText } from '../components/text.tsx';
 
 export default function PointInTimeDialog({ onClose }: { onClose(): void }) {

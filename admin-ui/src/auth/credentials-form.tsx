@@ -106,15 +106,13 @@ export function CredentialsForm(props: CredentialsFormProps) {
   );
 }
 
-function Rejection({
-  result,
-  isPasskey,
-  signsIn,
-}: {
-  result: SignInResult;
-  isPasskey: boolean;
-  signsIn: boolean;
-}) {
+interface RejectionProps {
+  readonly result: SignInResult;
+  readonly isPasskey: boolean;
+  readonly signsIn: boolean;
+}
+
+function Rejection({ result, isPasskey, signsIn }: RejectionProps) {
   const { t } = useTranslation();
   switch (result.kind) {
     case 'wait':

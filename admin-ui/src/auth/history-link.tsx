@@ -8,12 +8,7 @@ import { useCan } from './use-session.ts';
 
 export type HistorySubject = Parameters<typeof api.audit.history.query>[0];
 
-export function HistoryLink({
-  of,
-  id,
-  organisation,
-  name = id,
-}: HistorySubject & { readonly name?: string }) {
+export function HistoryLink({ of, id, organisation, name = id }: HistorySubject & { name?: string }) {
   const { t } = useTranslation();
   if (!useCan()('audit.history')) return null;
   const label = t('past.history.of', { name });

@@ -20,10 +20,8 @@ export async function beginProviderRedirect(confirms: boolean): Promise<string> 
 }
 
 export async function finishProviderRedirect(query: string) {
-  const { ticket = '', from = '/' } = JSON.parse(localStorage.getItem(STORAGE_KEY) ?? '{}') as Record<
-    string,
-    string
-  >;
+  const stored = localStorage.getItem(STORAGE_KEY) ?? '{}';
+  const { ticket = '', from = '/' } = JSON.parse(stored) as Record<string, string>;
   localStorage.removeItem(STORAGE_KEY);
   const result = await api.session.finishAtProvider.mutate({ ticket, query });
   if (result.kind === 'signed-in') location.replace(location.origin + from);

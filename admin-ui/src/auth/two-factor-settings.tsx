@@ -1,5 +1,5 @@
 /** Lists, adds and removes the operator's own second factors, and renews the recovery codes. */
-import { Button, Code, Group, Stack, TextInput } from '@mantine/core';
+import { Button, Center, Code, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,26 +9,27 @@ import { actionProps, CopyTextButton, SecondaryButton, SubtleButton } from '../c
 import { Dialog } from '../components/dialog.tsx';
 import { formatDate } from '../components/format.tsx';
 import { StackForm } from '../components/forms.tsx';
-import { Surface } from '../components/layout.tsx';
+import { PageHeader, Surface } from '../components/layout.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { QueryResult } from '../components/query-result.tsx';
 import { RevealedSecret } from '../components/revealed-secret.tsx';
 import { BodyText, Caption, Hint, RowTitle } from '../components/text.tsx';
+import { toastError } from '../components/toast.tsx';
 import { useAction } from '../components/use-action.ts';
 import { useForm } from '../components/use-form.ts';
 import { createPasskey, supportsPasskeys } from './passkeys.ts';
-import { ACCOUNT_KEY, useFactors, useSession } from './use-session.ts';
+import { ACCOUNT_KEY, useFactors, useSession, useSignOut } from './use-session.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 
 /** `onSetUp` is called once a factor exists and its recovery codes have been seen. */
-export function TwoFactorSettings({ onSetUp }: { onSetUp?(): void }) {
+export function TwoFactorSettings({ onSetUp = () => {} }: { onSetUp?(): void }) {
   const { t } = useTranslation();
   return (
     <QueryResult query={useFactors()}>
       {(factors) => (
         <Surface title={t('factors.title')} flush>
-          <FactorList factors={factors} onSetUp={onSetUp ?? (() => {})} />
+          <FactorList factors={factors} onSetUp={onSetUp} />
         </Surface>
       )}
     </QueryResult>
@@ -45,7 +46,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     setAddsPasskey(false);
   };
   const refresh = () => invalidate(ACCOUNT_KEY, SESSION_KEY);
-  const onAdded = async ({ recoveryCodes }: { recoveryCodes: readonly string[] }): Promise<void> => {
+  const onAdded = async ({ recoveryCodes }: AddFactorResult): Promise<void> => {
     await refresh();
     onClose();
     setCodes(recoveryCodes);
@@ -224,5 +225,22 @@ function RecoveryCodes({ codes, onClose }: { codes: readonly string[]; onClose()
         </Group>
       </Stack>
     </Dialog>
+  );
+}
+
+/** Shown before any other page if two-factor authentication is required and the operator has not set it up. */
+export default function TwoFactorSetupPage({ onSetUp }: { onSetUp(): void }) {
+  const { t } = useTranslation();
+  const signOut = useSignOut();
+  return (
+    <Center mih="100vh" p="md" component="main">
+      <Stack w="100%" maw={560}>
+        <PageHeader title={t('factors.demanded')} lead={t('factors.demandedLead')} />
+        <TwoFactorSettings onSetUp={onSetUp} />
+        <Button variant="subtle" onClick={() => signOut().catch(toastError)}>
+          {t('signOut')}
+        </Button>
+      </Stack>
+    </Center>
   );
 }

@@ -75,14 +75,11 @@ export function SearchField(props: TextFieldProps) {
   return <TextField leftSection={<IconSearch size={16} aria-hidden />} label={t('search')} {...props} />;
 }
 
-interface SortSelectProps {
+interface SortSelectProps extends FieldProps<string> {
   readonly columns: readonly { readonly label: string; readonly order?: string }[];
-  /** A column's `order`, prefixed with `-` for descending. Empty for the default order. */
-  readonly value: string;
-  onChange(order: string): void;
 }
 
-/** Chooses the column and direction by which a list is sorted. */
+/** Chooses how a list is sorted. The value is a column's `order`, prefixed with `-` for descending, or empty for the default. */
 export function SortSelect({ columns, value, onChange }: SortSelectProps) {
   const { t } = useTranslation();
   const orders = columns.flatMap(({ label, order }) =>

@@ -79,17 +79,14 @@ function restore(): void {
   scrollIntoView(target);
 }
 
+function rememberInputDevice({ type }: Event): void {
+  usesKeyboard = type === 'keydown';
+}
+
 /** Call once at start-up. */
 export function keepFocus(): void {
   document.addEventListener('focusin', rememberFocus);
-  for (const type of ['keydown', 'pointerdown'])
-    addEventListener(
-      type,
-      () => {
-        usesKeyboard = type === 'keydown';
-      },
-      true,
-    );
+  for (const type of ['keydown', 'pointerdown']) addEventListener(type, rememberInputDevice, true);
   new MutationObserver(restore).observe(document.body, {
     subtree: true,
     childList: true,

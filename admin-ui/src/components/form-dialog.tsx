@@ -96,8 +96,7 @@ export const dialogTexts = (t: TFunction, topic: string, values: Record<string, 
 });
 
 export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
-  /** Set to false if the reason is optional. */
-  readonly needed?: boolean;
+  readonly needsReason?: boolean;
   /** Text that the user must type to confirm a change that is hard to undo. */
   readonly word?: string;
   onConfirm(reason: string): Promise<unknown>;
@@ -116,13 +115,7 @@ function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
 }
 
 /** A form dialog that also asks for a reason, which is recorded in the audit log. */
-export function ReasonDialog({
-  needed: isReasonRequired = true,
-  word,
-  onConfirm,
-  children,
-  ...props
-}: ReasonDialogProps) {
+export function ReasonDialog({ needsReason = true, word, onConfirm, children, ...props }: ReasonDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ reason: '', confirmation: '' });
   const reason = form.values.reason.trim();
@@ -135,16 +128,16 @@ export function ReasonDialog({
     <FormDialog
       {...props}
       form={{ reset }}
-      blocked={props.blocked || !isConfirmed || (isReasonRequired && reason.length < REASON_CHARS_MIN)}
+      blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON_CHARS_MIN)}
       onSubmit={() => onConfirm(reason)}
     >
       {children}
       <Textarea
         label={t('reason.label')}
-        description={`${t('reason.help')}${isReasonRequired ? ` ${t('reason.short')}` : ''}`}
+        description={`${t('reason.help')}${needsReason ? ` ${t('reason.short')}` : ''}`}
         {...form.parsed('reason', singleLine)}
         onKeyDown={submitOnEnter}
-        required={isReasonRequired}
+        required={needsReason}
         maxLength={500}
         autosize
         minRows={2}

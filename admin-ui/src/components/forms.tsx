@@ -12,11 +12,9 @@ export function StackForm({ onSubmit, ...props }: Omit<StackProps, 'onSubmit'> &
   );
 }
 
-export function InlineForm({
-  onSubmit,
-  w,
-  ...props
-}: Omit<GroupProps, 'onSubmit' | 'w'> & SubmitProps & { w?: '100%' }) {
+type InlineFormProps = Omit<GroupProps, 'onSubmit' | 'w'> & SubmitProps & { w?: '100%' };
+
+export function InlineForm({ onSubmit, w, ...props }: InlineFormProps) {
   return (
     <form onSubmit={onSubmit} style={{ width: w }}>
       <Group align="flex-end" gap="sm" {...props} />

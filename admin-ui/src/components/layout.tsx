@@ -45,13 +45,10 @@ export function Surface({ title, aside, flush = false, children }: SurfaceProps)
   );
 }
 
+type CardProps = SurfaceProps & Pick<StackProps, 'gap' | 'align'>;
+
 /** A surface that stacks its children vertically. */
-export function Card({
-  gap = 'sm',
-  align,
-  children,
-  ...surface
-}: SurfaceProps & Pick<StackProps, 'gap' | 'align'>) {
+export function Card({ gap = 'sm', align, children, ...surface }: CardProps) {
   return (
     <Surface {...surface}>
       <Stack gap={gap} align={align}>
@@ -68,7 +65,6 @@ interface PageHeaderProps {
   readonly actions?: ReactNode;
 }
 
-/** A page's title, a one-sentence description and its actions. */
 export function PageHeader({ title, lead, actions }: PageHeaderProps) {
   useEffect(() => {
     document.title = `${title} · Sealgate`;
@@ -119,16 +115,14 @@ export function EmptyList({ icon: Icon, topic, action }: { icon: Icon; topic: st
   );
 }
 
+interface FigureProps {
+  readonly name: string;
+  readonly value: number | string;
+  readonly children?: ReactNode;
+}
+
 /** A key figure: a large number with its label. */
-export function Figure({
-  name,
-  value,
-  children,
-}: {
-  name: string;
-  value: number | string;
-  children?: ReactNode;
-}) {
+export function Figure({ name, value, children }: FigureProps) {
   return (
     <Stack className="sg-surface sg-figure" p="md" gap={4}>
       <Hint>{name}</Hint>

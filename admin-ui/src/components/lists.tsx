@@ -1,17 +1,17 @@
 /** Lists with search, sorting, paging and export: `RowList` works in the browser, `PagedList` on the server. */
-import { Group, Stack } from '@mantine/core';
+import { Box, Group, Pagination, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
 import { SearchField, SelectField, SortSelect } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, fetchAllPages, type ListView, textOf } from './list-view.ts';
-import { Pager } from './pager.tsx';
 import { QueryResult } from './query-result.tsx';
-import { Caption } from './text.tsx';
+import { Caption, Hint } from './text.tsx';
 
 const PAGE_ROWS = 25;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
@@ -27,7 +27,7 @@ interface RowListProps<Row> {
   /** Shown if the list has no rows. */
   readonly empty?: ReactNode;
   /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
-  readonly cut?: string | false;
+  readonly truncationNote?: string | false;
 }
 
 /**
@@ -35,14 +35,7 @@ interface RowListProps<Row> {
  *
  * Place it inside a `<Surface flush>`. A short list has only the export button, without search or filter fields.
  */
-export function RowList<Row>({
-  name,
-  rows,
-  columns,
-  renderRow,
-  empty,
-  cut: truncationNote,
-}: RowListProps<Row>) {
+export function RowList<Row>({ name, rows, columns, renderRow, empty, truncationNote }: RowListProps<Row>) {
   const { t } = useTranslation();
   const [selectedView, setView] = useState(DEFAULT_VIEW);
   const [requestedPage, setPage] = useState(0);
@@ -219,5 +212,55 @@ export function PagedList<Row>(props: PagedListProps<Row>) {
         )}
       </QueryResult>
     </Stack>
+  );
+}
+
+interface PagerProps {
+  readonly page: number;
+  readonly total: number;
+  readonly pageRows: number;
+  onPage(page: number): void;
+}
+
+/** Moves through a long list. `page` is zero-based; the displayed numbers start at 1. */
+export function Pager({ page, total, pageRows, onPage }: PagerProps) {
+  const { t } = useTranslation();
+  const pages = Math.ceil(total / pageRows);
+  return (
+    <Box flex={1}>
+      <Group justify="space-between" gap="sm">
+        <Hint aria-live="polite">{t('pager.total', { count: total })}</Hint>
+        {pages > 1 && (
+          <Pagination
+            size="sm"
+            total={pages}
+            value={page + 1}
+            onChange={(value) => onPage(value - 1)}
+            getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
+          />
+        )}
+      </Group>
+    </Box>
+  );
+}
+
+interface MoreButtonProps {
+  readonly label: string;
+  readonly query: {
+    readonly hasNextPage: boolean;
+    readonly isFetchingNextPage: boolean;
+    fetchNextPage(): Promise<unknown>;
+  };
+}
+
+/** Loads more rows of an infinite list. Hidden once all are loaded. */
+export function MoreButton({ label, query }: MoreButtonProps) {
+  if (!query.hasNextPage) return null;
+  return (
+    <Group justify="center">
+      <SecondaryButton loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
+        {label}
+      </SecondaryButton>
+    </Group>
   );
 }

@@ -14,13 +14,8 @@ interface RowMenuProps<Action> {
   onAction(action: Action): void;
 }
 
-export function RowMenu<Action extends string>({
-  label,
-  items,
-  children,
-  labelOf,
-  onAction,
-}: RowMenuProps<Action>) {
+export function RowMenu<Action extends string>(props: RowMenuProps<Action>) {
+  const { label, items, children, labelOf, onAction } = props;
   return (
     <Menu position="bottom-end">
       <Menu.Target>

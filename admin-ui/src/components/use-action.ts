@@ -13,13 +13,9 @@ export interface ActionEffects {
   readonly invalidates?: readonly QueryKey[];
 }
 
-interface ActionOptions<Result> extends ActionEffects {
-  onSuccess?(result: Result): unknown;
-}
-
 export function useAction<Result, Input = void>(
   run: (input: Input) => Result | Promise<Result>,
-  { success, invalidates = [], onSuccess }: ActionOptions<Result> = {},
+  { success, invalidates = [], onSuccess }: ActionEffects & { onSuccess?(result: Result): unknown } = {},
 ) {
   return useMutation({
     async mutationFn(input: Input) {

@@ -201,22 +201,16 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
   const can = useCan();
   const [draft, setDraft] = useState<ApprovalPolicy['demandedFor'] | null>(null);
-  const {
-    demandedFor: requiredFor,
-    acts: actions,
-    ownActs: editableActions,
-    persons: operatorCounts,
-  } = policy;
-  const selectedActions = draft ?? requiredFor;
-  const isChanged = actions.some(
-    (action) => selectedActions.includes(action) !== requiredFor.includes(action),
-  );
+  const { demandedFor: requiredFor, acts: actions, ownActs: editableActions } = policy;
+  const selected = draft ?? requiredFor;
+  const isChanged = actions.some((action) => selected.includes(action) !== requiredFor.includes(action));
+  const isRelaxed = requiredFor.some((action) => !selected.includes(action));
   const [saving, setSaving] = useState(false);
-  const canRequire = (action: string): boolean => (operatorCounts[action] ?? 0) > 1;
+  const canRequire = (action: string): boolean => (policy.persons[action] ?? 0) > 1;
 
   const save = async (reason: string): Promise<void> => {
     try {
-      await api.approvals.setPolicy.mutate({ acts: [...selectedActions], reason });
+      await api.approvals.setPolicy.mutate({ acts: [...selected], reason });
       toast(t('consentPolicy.done'));
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
@@ -232,7 +226,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
         <Checkbox
           key={action}
           label={t(`guardedAct.${action}`)}
-          checked={selectedActions.includes(action)}
+          checked={selected.includes(action)}
           description={!canRequire(action) && actions.some(canRequire) && t('consentPolicy.noSecond')}
           disabled={
             !can('approvals.setPolicy') ||
@@ -240,7 +234,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
             (!canRequire(action) && !requiredFor.includes(action))
           }
           onChange={({ currentTarget: { checked } }) =>
-            setDraft(checked ? [...selectedActions, action] : selectedActions.filter((one) => one !== action))
+            setDraft(checked ? [...selected, action] : selected.filter((one) => one !== action))
           }
         />
       ))}
@@ -254,11 +248,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
       <ReasonDialog
         opened={saving}
         title={t('consentPolicy.saveTitle')}
-        explanation={t(
-          requiredFor.some((action) => !selectedActions.includes(action))
-            ? 'consentPolicy.less'
-            : 'consentPolicy.more',
-        )}
+        explanation={t(isRelaxed ? 'consentPolicy.less' : 'consentPolicy.more')}
         action={t('consentPolicy.save')}
         onClose={() => setSaving(false)}
         onConfirm={save}

@@ -15,8 +15,8 @@ import { SearchField } from '../../components/fields.tsx';
 import { ReasonButton } from '../../components/form-dialog.tsx';
 import { Card, EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { fetchByCursor } from '../../components/list-view.ts';
+import { MoreButton } from '../../components/lists.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { MoreButton } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { Hint } from '../../components/text.tsx';
 import { type Form, useForm } from '../../components/use-form.ts';
@@ -145,7 +145,7 @@ function LogExportCard() {
           title={t('logExport.action')}
           explanation={t('logExport.ask')}
           action={t('logExport.download')}
-          needed={false}
+          needsReason={false}
           onConfirm={download}
         />
       </Group>

@@ -73,7 +73,6 @@ export function EventItem({ row, title, children }: EventItemProps) {
   );
 }
 
-/** The name of an event in the audit log. */
 function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {
   // Without a rule to skip, the message is only processed again, and may well return to quarantine.
   if (kind === 'HeldMailReleased' && /"pastRule":\s*null/.test(payload)) return t('held.reprocessed');

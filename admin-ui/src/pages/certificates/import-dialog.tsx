@@ -65,7 +65,9 @@ function FileResult({ entry, busy, onLeave, onPassword }: FileResultProps) {
   const { t } = useTranslation();
   const { file, state, report, error } = entry;
   if (state === 'locked') {
-    return <PasswordPrompt name={file.name} tried={entry.password} busy={busy} onPassword={onPassword} />;
+    return (
+      <PasswordPrompt name={file.name} failedPassword={entry.password} busy={busy} onPassword={onPassword} />
+    );
   }
   if (state === 'failed') {
     return (
@@ -97,23 +99,22 @@ function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string)
 interface PasswordPromptProps {
   readonly name: string;
   /** The last password that failed, or empty before the first attempt. */
-  readonly tried: string;
+  readonly failedPassword: string;
   readonly busy: boolean;
   onPassword(password: string): void;
 }
 
-function PasswordPrompt({ name, tried: failedPassword, busy, onPassword }: PasswordPromptProps) {
+function PasswordPrompt({ name, failedPassword, busy, onPassword }: PasswordPromptProps) {
   const { t } = useTranslation();
   const form = useForm({ password: '' });
   const { password } = form.values;
+  const isWrong = failedPassword !== '' && failedPassword === password && !busy;
   return (
     <InlineForm onSubmit={form.onSubmit(() => onPassword(password))} gap="md">
       <PasswordInput
         flex={1}
         label={t('import.password', { name })}
-        error={
-          failedPassword !== '' && failedPassword === password && !busy ? t('import.wrongPassword') : null
-        }
+        error={isWrong ? t('import.wrongPassword') : null}
         {...form.field('password')}
         autoComplete="off"
         autoFocus

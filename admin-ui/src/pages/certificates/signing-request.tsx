@@ -14,7 +14,7 @@ export function SigningRequest({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);
   const form = useForm({ typed: address });
-  const { typed: enteredAddress } = form.values;
+  const userAddress = form.values.typed.trim();
   const close = (): void => setStep(null);
   return (
     <>
@@ -25,10 +25,9 @@ export function SigningRequest({ address = '' }: { address?: string }) {
         title={t('requestFile.title')}
         explanation={t('requestFile.text')}
         action={t('requestFile.save')}
-        blocked={enteredAddress.trim() === ''}
+        blocked={userAddress === ''}
         onClose={close}
         onConfirm={async (reason) => {
-          const userAddress = enteredAddress.trim();
           const { pem } = await api.authorities.requestForPerson.mutate({ address: userAddress, reason });
           const fileName = `${userAddress.replace(/[^\w.@+-]/g, '_')}.csr`;
           saveFile({ fileName, mediaType: 'application/pkcs10', base64: btoa(pem) });

@@ -69,14 +69,11 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
 /** Turns a standalone gateway into a cluster, after showing the steps involved. */
 function CreateClusterDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const plan = useQuery({
-    queryKey: ['cluster', 'plan'],
-    queryFn: () => api.cluster.plan.query(),
-  });
+  const plan = useQuery({ queryKey: ['cluster', 'plan'], queryFn: () => api.cluster.plan.query() });
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.form')}
-      needed={false}
+      needsReason={false}
       blocked={!plan.isSuccess}
       onClose={onClose}
       onConfirm={(reason) => api.cluster.init.mutate({ reason })}
@@ -106,7 +103,6 @@ function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMembe
 interface ReplaceDialogProps {
   readonly member: ClusterMember;
   onClose(): void;
-  /** Called once the replacement has started. */
   onStarted(): void;
 }
 
@@ -131,11 +127,9 @@ function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDi
       onDone={onStarted}
     >
       <QueryResult query={plan}>
-        {({ steps, spare: successor }) => (
+        {({ steps, spare }) => (
           <>
-            <StepList
-              steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare: successor }))}
-            />
+            <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
             <BodyText>{t('cluster.replace.later')}</BodyText>
           </>
         )}
@@ -264,13 +258,8 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   const canShrinkToPair = role === 'voter' && voters === VOTERS_BEFORE_PAIR;
   const steps = stepsOf(member, { isOnline, drains, isExternal });
   const remove = async (reason: string): Promise<void> => {
-    const { leaves: isLeaving } = await api.cluster.takeOut.mutate({
-      member: node,
-      toPair,
-      withoutDrain,
-      reason,
-    });
-    toast(t(isLeaving ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
+    const result = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
+    toast(t(result.leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
   };
   return (
     <ReasonDialog

@@ -84,13 +84,7 @@ function Command({ text }: { text: string }) {
   );
 }
 
-function MoveKeyButton({
-  to,
-  missing,
-}: {
-  to: MasterKeyStatus['home'];
-  missing: MasterKeyStatus['missing'];
-}) {
+function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<MasterKeyStatus, 'missing'>) {
   const { t } = useTranslation();
   const can = useCan();
   const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';

@@ -8,7 +8,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { overviewQuery } from '../../api/queries.ts';
-import type { ClusterDeparture, ClusterStatus } from '../../api/types.ts';
+import type { ClusterCondition, ClusterDeparture, ClusterStatus, MemberSummary } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { formatNumber } from '../../components/format.tsx';
@@ -18,10 +18,52 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
-import { ConditionNotice } from './condition-notice.tsx';
 import { MemberItem } from './member-row.tsx';
 import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
+
+export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
+  well: 'good',
+  alone: 'calm',
+  'gateway-gone': 'warn',
+  'witness-gone': 'warn',
+  'one-copy': 'warn',
+  'no-second-copy': 'bad',
+  'pair-apart': 'bad',
+  'no-majority': 'bad',
+  'cut-off': 'bad',
+  superseded: 'bad',
+  'changes-stopped': 'bad',
+};
+
+interface ConditionNoticeProps {
+  readonly condition: ClusterCondition;
+  readonly members: readonly MemberSummary[];
+  /** The server's reason why changes are impossible, or empty if they are possible. */
+  readonly reason: string;
+}
+
+/** Explains the cluster's condition: its effect on mail and on changes, and what to do. */
+function ConditionNotice({ condition, members, reason }: ConditionNoticeProps) {
+  const { t } = useTranslation();
+  const names = offlineNames(members).join(', ');
+  return (
+    <Notice tone={CONDITION_TONES[condition]} title={t(`clusterCondition.${condition}.title`, { names })}>
+      <Stack gap={4}>
+        {(['mail', 'changes'] as const).map((what) => (
+          <BodyText key={what}>
+            <b>{t(`clusterCondition.${what}`)}</b> {t(`clusterCondition.${condition}.${what}`, { names })}
+          </BodyText>
+        ))}
+        {reason !== '' && <BodyText>{t('clusterCondition.reason', { reason })}</BodyText>}
+      </Stack>
+    </Notice>
+  );
+}
+
+export function offlineNames(members: readonly MemberSummary[]): string[] {
+  return members.filter(({ alive }) => alive === false).map(({ name }) => name);
+}
 
 interface MembersProps {
   readonly status: ClusterStatus;

@@ -96,12 +96,9 @@ interface ReplacementNoticeProps {
 }
 
 /** The progress of a replacement, with buttons to continue or cancel it. */
-export function ReplacementNotice({
-  replacement: { name, now: progress, reason },
-  onResume,
-  onEnd,
-}: ReplacementNoticeProps) {
+export function ReplacementNotice({ replacement, onResume, onEnd }: ReplacementNoticeProps) {
   const { t } = useTranslation();
+  const { name, now: progress, reason } = replacement;
   return (
     <Notice tone={progress.stage === 'done' ? 'good' : 'calm'} title={t('cluster.replace.running', { name })}>
       <BodyText>{stageText(progress, name, t)}</BodyText>

@@ -121,7 +121,6 @@ const usePlan = (version: string | undefined) =>
     gcTime: 0,
   });
 
-/** Shows the plan for an upgrade and starts it. */
 function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [versionInput, setVersionInput] = useState<string | null>(null);

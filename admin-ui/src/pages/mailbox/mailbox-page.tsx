@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { useInsidePort } from '../../api/queries.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, RowButton } from '../../components/buttons.tsx';
@@ -15,7 +16,6 @@ import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { useInsidePort } from '../../components/use-inside-port.ts';
 import { MessageView, PROTECTION_TONES } from './message-view.tsx';
 
 const REFRESH_MS = 1_500; // The user clicks a button and waits for the result.
@@ -66,7 +66,7 @@ export function MailboxPage() {
                       <MailboxItem
                         key={row.id}
                         row={row}
-                        chosen={row.id === id}
+                        selected={row.id === id}
                         onChoose={() => setSelected(row.id)}
                       />
                     )}
@@ -82,15 +82,13 @@ export function MailboxPage() {
   );
 }
 
-function MailboxItem({
-  row,
-  chosen: selected,
-  onChoose,
-}: {
-  row: MailboxRow;
-  chosen: boolean;
+interface MailboxItemProps {
+  readonly row: MailboxRow;
+  readonly selected: boolean;
   onChoose(): void;
-}) {
+}
+
+function MailboxItem({ row, selected, onChoose }: MailboxItemProps) {
   const { t } = useTranslation();
   return (
     <button

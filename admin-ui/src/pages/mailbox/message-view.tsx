@@ -41,7 +41,7 @@ export function MessageView({ id }: { id: string }) {
               {mail.statusHeader}
             </Notice>
           )}
-          <RecipientPreview reading={mail.reading} byPartner={mail.answerable} />
+          <RecipientPreview view={mail.reading} isExternal={mail.answerable} />
           {mail.answerable && can('mailbox.answerEncrypted') && (
             <Group>
               <Button leftSection={<IconLockCheck size={18} aria-hidden />} {...actionProps(reply)}>
@@ -71,47 +71,37 @@ const ENCRYPTION: Record<RecipientView['encryption'], Tone> = {
 };
 
 /** The message as its recipient sees it: its text and how it was protected. */
-function RecipientPreview({
-  reading: recipientView,
-  byPartner: isExternalRecipient,
-}: {
-  reading: RecipientView;
-  byPartner: boolean;
-}) {
+function RecipientPreview({ view, isExternal }: { view: RecipientView; isExternal: boolean }) {
   const { t } = useTranslation();
-  const isProtected = recipientView.encryption !== 'none' || recipientView.signature !== 'none';
+  const isProtected = view.encryption !== 'none' || view.signature !== 'none';
   return (
     <Stack gap="xs">
-      <RowTitle>{t(isExternalRecipient ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
+      <RowTitle>{t(isExternal ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
       <Paper withBorder radius="md" p="md" className="sg-letter">
         <Stack gap="sm">
           {isProtected && (
             <Stack gap={4}>
-              <StatusBadge tone={ENCRYPTION[recipientView.encryption]}>
-                {t(`verdict.encryption.${recipientView.encryption}`)}
+              <StatusBadge tone={ENCRYPTION[view.encryption]}>
+                {t(`verdict.encryption.${view.encryption}`)}
               </StatusBadge>
-              {recipientView.encryption !== 'not-opened' && (
-                <StatusBadge tone={SIGNATURE_TONES[recipientView.signature]}>
-                  {t(`verdict.signature.${recipientView.signature}`)}
+              {view.encryption !== 'not-opened' && (
+                <StatusBadge tone={SIGNATURE_TONES[view.signature]}>
+                  {t(`verdict.signature.${view.signature}`)}
                 </StatusBadge>
               )}
-              {recipientView.problem !== null && (
-                <BodyText>{t(`verdict.problem.${recipientView.problem}`)}</BodyText>
-              )}
-              {recipientView.signerAddress !== '' && (
+              {view.problem !== null && <BodyText>{t(`verdict.problem.${view.problem}`)}</BodyText>}
+              {view.signerAddress !== '' && (
                 <LongText>
-                  {t('mailbox.reading.signer', { address: recipientView.signerAddress })}
-                  {recipientView.signerIssuer !== '' &&
-                    ` ${t('mailbox.reading.issuer', { issuer: recipientView.signerIssuer })}`}
+                  {t('mailbox.reading.signer', { address: view.signerAddress })}
+                  {view.signerIssuer !== '' &&
+                    ` ${t('mailbox.reading.issuer', { issuer: view.signerIssuer })}`}
                 </LongText>
               )}
-              {recipientView.algorithms.length > 0 && (
-                <Caption long>{recipientView.algorithms.join(' · ')}</Caption>
-              )}
+              {view.algorithms.length > 0 && <Caption long>{view.algorithms.join(' · ')}</Caption>}
             </Stack>
           )}
           <Text className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
-            {textOf(recipientView, t)}
+            {textOf(view, t)}
           </Text>
         </Stack>
       </Paper>
@@ -119,12 +109,11 @@ function RecipientPreview({
   );
 }
 
-function textOf(recipientView: RecipientView, t: (key: string) => string): string {
-  if (recipientView.encryption === 'not-opened') return t('mailbox.reading.closed');
-  return recipientView.text.trim() === '' ? t('mailbox.reading.none') : recipientView.text.trim();
+function textOf(view: RecipientView, t: (key: string) => string): string {
+  if (view.encryption === 'not-opened') return t('mailbox.reading.closed');
+  return view.text.trim() === '' ? t('mailbox.reading.none') : view.text.trim();
 }
 
-/** The badge tone for each kind of protection. */
 export const PROTECTION_TONES: Record<MailboxRow['protection'], Tone> = {
   'smime-encrypted': 'good',
   'openpgp-encrypted': 'good',

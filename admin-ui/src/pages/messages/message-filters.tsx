@@ -27,7 +27,6 @@ export interface MessageFilters {
   readonly until?: string;
 }
 
-/** Converts the filters to the API's parameters. */
 export function toQueryFilters({ left: sentAs, since, until, ...texts }: MessageFilters) {
   const moment = (text: string | undefined): number | undefined => {
     const atMs = text ? new Date(text).getTime() : Number.NaN;

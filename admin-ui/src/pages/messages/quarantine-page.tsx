@@ -96,12 +96,8 @@ export function QuarantinePage() {
                       <QuarantineItem
                         key={row.holdId}
                         row={row}
-                        isMarked={selectedIds.has(row.holdId)}
-                        mark={
-                          can('queue.actOnHeld')
-                            ? (isSelected) => setSelected([row.holdId], isSelected)
-                            : null
-                        }
+                        isSelected={selectedIds.has(row.holdId)}
+                        setSelected={can('queue.actOnHeld') ? (on) => setSelected([row.holdId], on) : null}
                       />
                     )}
                   />
@@ -168,12 +164,12 @@ function Filters({ form, kinds, columns }: FiltersProps) {
 
 interface QuarantineItemProps {
   readonly row: QuarantineRow;
-  readonly isMarked: boolean;
+  readonly isSelected: boolean;
   /** Null if the operator may not act on messages. */
-  readonly mark: ((isSelected: boolean) => void) | null;
+  readonly setSelected: ((isSelected: boolean) => void) | null;
 }
 
-function QuarantineItem({ row, isMarked: isSelected, mark: setSelected }: QuarantineItemProps) {
+function QuarantineItem({ row, isSelected, setSelected }: QuarantineItemProps) {
   const { t } = useTranslation();
   const [first = ''] = row.recipients;
   const why =

@@ -109,7 +109,7 @@ function StepDialog({ action, name, domains, onClose }: Step & { domains: string
     <ReasonDialog
       title={t(`organisations.${action}.action`)}
       explanation={t(`organisations.${action}.text`, { name: organisationName(name, t) })}
-      needed={action !== 'add'}
+      needsReason={action !== 'add'}
       dangerous={action === 'remove'}
       blocked={action !== 'remove' && value === ''}
       onClose={onClose}

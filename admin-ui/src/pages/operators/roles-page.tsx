@@ -99,7 +99,7 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
   const isNew = role.name === '';
   const form = useForm({ name: role.name });
   const { name } = form.values;
-  const [selectedPermissions, setSelectedPermissions] = useState(role.permissions);
+  const [selected, setSelected] = useState(role.permissions);
   const isDuplicateName = isNew && all.roles.some((one) => one.name === name);
   const areas = [...new Set(all.permissions.map(({ area }) => area))];
   return (
@@ -107,9 +107,9 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
       title={t(isNew ? 'roles.add' : 'roles.change')}
       explanation={t('roles.setText')}
       action={t('consentPolicy.save')}
-      blocked={name === '' || isDuplicateName || selectedPermissions.length === 0}
+      blocked={name === '' || isDuplicateName || selected.length === 0}
       onClose={onClose}
-      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...selectedPermissions], reason })}
+      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...selected], reason })}
       onDone={() => void invalidate(rolesQuery.queryKey)}
     >
       <TextInput
@@ -132,11 +132,9 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
                 value,
                 label: t(`roles.level.${value.split('-')[0] || 'none'}`),
               }))}
-              value={names.findLast((one) => selectedPermissions.includes(one)) ?? ''}
+              value={names.findLast((one) => selected.includes(one)) ?? ''}
               onChange={({ currentTarget: { value } }) =>
-                setSelectedPermissions(
-                  [...selectedPermissions.filter((one) => !names.includes(one)), value].filter(Boolean),
-                )
+                setSelected([...selected.filter((one) => !names.includes(one)), value].filter(Boolean))
               }
             />
           );

@@ -5,7 +5,7 @@ import { IconArrowRight } from '@tabler/icons-react';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { overviewQuery } from '../../api/queries.ts';
+import { overviewQuery, useInsidePort } from '../../api/queries.ts';
 import type { Alert, GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { actionProps } from '../../components/buttons.tsx';
@@ -15,7 +15,6 @@ import { ButtonLink } from '../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { useInsidePort } from '../../components/use-inside-port.ts';
 import { AlertLink, alertText } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { useSetup } from '../system/setup/use-setup.ts';
@@ -139,7 +138,6 @@ function Figures({ status }: { status: GatewayStatus }) {
 
 const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
 
-/** The gateway's processes and listeners. */
 function ProcessList({ status }: { status: GatewayStatus }) {
   const { t } = useTranslation();
   return (

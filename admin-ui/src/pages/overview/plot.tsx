@@ -47,32 +47,26 @@ export function Plot(props: PlotProps) {
         </Text>
         <Caption>{maxTotal > 0 ? t('plot.top', { value: text(maxTotal) }) : t('plot.nothing')}</Caption>
       </Group>
-      {maxTotal > 0 && <Drawing {...props} {...{ id, most: maxTotal }} />}
+      {maxTotal > 0 && <Drawing {...props} {...{ id, maxTotal }} />}
       {maxTotal > 0 && <PlotTable {...props} />}
     </section>
   );
 }
 
-function Drawing({
-  id,
-  most: maxTotal,
-  title,
-  steps,
-  series,
-  aggregation: whole,
-  text,
-}: PlotProps & Pick<ColumnsProps, 'id' | 'most'>) {
+type DrawingProps = PlotProps & Pick<ColumnsProps, 'id' | 'maxTotal'>;
+
+function Drawing({ id, maxTotal, title, steps, series, aggregation, text }: DrawingProps) {
   const { t } = useTranslation();
   const [selected, setSelected] = useState<number | null>(null);
   const last = steps.length - 1;
   const activeStep = selected === null ? null : Math.min(selected, last);
   const legendValue = ({ values }: Series): string => {
-    const aggregate = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
+    const aggregate = aggregation === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
     const value = activeStep === null ? aggregate : (values[activeStep] ?? null);
     return value === null ? '–' : text(value);
   };
   const periodLabel =
-    activeStep === null ? t(`plot.${whole}`) : t('plot.from', { time: steps[activeStep]?.label });
+    activeStep === null ? t(`plot.${aggregation}`) : t('plot.from', { time: steps[activeStep]?.label });
   const onKeyDown = (event: KeyboardEvent): void => {
     const at = activeStep ?? last;
     const to = {
@@ -102,7 +96,7 @@ function Drawing({
         onBlur={() => setSelected(null)}
         onPointerLeave={(event) => event.pointerType === 'mouse' && setSelected(null)}
       >
-        <Columns {...{ id, steps, series, most: maxTotal, chosen: activeStep }} onPoint={setSelected} />
+        <Columns {...{ id, steps, series, maxTotal, activeStep }} onPoint={setSelected} />
       </div>
       <Group justify="space-between" aria-hidden>
         <Caption>{steps[0]?.label}</Caption>
@@ -128,13 +122,13 @@ function Drawing({
 interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
   readonly id: string;
   /** The total of the tallest column. */
-  readonly most: number;
-  readonly chosen: number | null;
+  readonly maxTotal: number;
+  readonly activeStep: number | null;
   onPoint(step: number): void;
 }
 
 /** Uses percentage widths instead of a `viewBox`, so that the patterns keep their size. */
-function Columns({ id, steps, series, most: maxTotal, chosen: activeStep, onPoint }: ColumnsProps) {
+function Columns({ id, steps, series, maxTotal, activeStep, onPoint }: ColumnsProps) {
   const toPercent = (columns: number): string => `${(100 * columns) / steps.length}%`;
   const toHeight = (value: number): number => (HEIGHT * value) / maxTotal;
   return (

@@ -11,11 +11,10 @@ import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, StatusBadge } from '../../components/text.tsx';
 import { ExpiringItem } from '../certificates/expiring/expiring-row.tsx';
-import { CONDITION_TONES, offlineNames } from '../cluster/condition-notice.tsx';
 import { PresenceBadge } from '../cluster/member-row.tsx';
+import { CONDITION_TONES, offlineNames } from '../cluster/members.tsx';
 import { MessageItem } from '../messages/message-row.tsx';
 
-/** A summary of the cluster's members. */
 export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterSummary }) {
   const { t } = useTranslation();
   const can = useCan();

@@ -77,7 +77,7 @@ function ActionDialog({ chosen: selection, onClose }: ActionDialogProps) {
       title={t(`pdf.action.${action}`)}
       explanation={t(`pdf.explain.${action}`, { sender, recipient })}
       dangerous={action === 'reset'}
-      needed={action !== 'resend'}
+      needsReason={action !== 'resend'}
       onClose={onClose}
       onConfirm={perform}
       success={t(`pdf.done.${action}`, { recipient })}
@@ -95,7 +95,6 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
   none: 'none',
 };
 
-/** One pair, with its password state and an action menu. */
 function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
   const { t } = useTranslation();
   const details = [

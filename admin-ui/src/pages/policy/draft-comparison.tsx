@@ -55,42 +55,26 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   '*people': 'compare.notAsked',
 };
 
+const whyUnknown = (field: string): string =>
+  WHY_UNKNOWN[field] ?? (field.includes('@') ? 'compare.person' : 'compare.unknown');
+
 function ComparisonResult({ comparison }: { comparison: Comparison }) {
   const { t } = useTranslation();
-  const {
-    mails,
-    recipients,
-    sinceMs,
-    changed,
-    groups,
-    unknown,
-    silent: unreachable,
-    keptDays: retentionDays,
-  } = comparison;
+  const { mails, recipients, sinceMs, changed, groups, unknown, silent: unreachable } = comparison;
   const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
     <>
       <Text fw={600}>
         {sinceMs === null
-          ? t(retentionDays === 0 ? 'compare.off' : 'compare.none')
+          ? t(comparison.keptDays === 0 ? 'compare.off' : 'compare.none')
           : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs) })}
       </Text>
       {groups.map((group) => (
         <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
       ))}
       {unlisted > 0 && <BodyText>{t('directory.more', { count: unlisted })}</BodyText>}
-      {unknown.map(({ asked: missingFact, recipients: count }) => (
-        <Notice
-          key={missingFact}
-          tone="warn"
-          title={t(
-            WHY_UNKNOWN[missingFact] ?? (missingFact.includes('@') ? 'compare.person' : 'compare.unknown'),
-            {
-              count,
-              field: missingFact,
-            },
-          )}
-        />
+      {unknown.map(({ asked: field, recipients: count }) => (
+        <Notice key={field} tone="warn" title={t(whyUnknown(field), { count, field })} />
       ))}
       {unreachable.length > 0 && (
         <Notice tone="warn" title={t('replay.silent', { names: unreachable.join(', ') })} />

@@ -63,14 +63,9 @@ function diffLines(before: string, after: string): DiffLine[] {
   const added = b.slice(head, b.length - tail);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
   const middle = changes?.flatMap((change) =>
-    toDiffLines(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
-  ) ?? [...toDiffLines('removed', removed), ...toDiffLines('added', added)];
-  return [
-    ...toDiffLines('same', a.slice(0, head)),
-    ...middle,
-    ...toDiffLines('same', a.slice(a.length - tail)),
-  ];
+    markAs(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
+  ) ?? [...markAs('removed', removed), ...markAs('added', added)];
+  return [...markAs('same', a.slice(0, head)), ...middle, ...markAs('same', a.slice(a.length - tail))];
 }
 
-const toDiffLines = (kind: DiffLine['kind'], lines: string[]): DiffLine[] =>
-  lines.map((text) => ({ kind, text }));
+const markAs = (kind: DiffLine['kind'], lines: string[]): DiffLine[] => lines.map((text) => ({ kind, text }));

@@ -8,6 +8,7 @@ import {
   CloseButton,
   FileButton,
   Group,
+  List,
   NativeSelect,
   SegmentedControl,
   SimpleGrid,
@@ -25,14 +26,15 @@ import type { DryRunDecision } from '../../api/types.ts';
 import { NumberField } from '../../components/fields.tsx';
 import { fileAsBase64 } from '../../components/files.ts';
 import { StackForm } from '../../components/forms.tsx';
-import { Surface } from '../../components/layout.tsx';
+import { Card, Surface } from '../../components/layout.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { LongText } from '../../components/text.tsx';
+import { BodyText, LongText, RowTitle } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { type Form, splitList, useForm } from '../../components/use-form.ts';
-import { DryRunResult } from './dry-run-result.tsx';
+import { reasonText, resultText } from '../../locale/reasons.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
-import { usePolicyScope } from './editor/policy-scope.ts';
+import { usePolicyScope } from './editor/policy-context.ts';
+import { EvaluatedRules } from './evaluated-rules.tsx';
 
 const ZONES = ['inside', 'outside'] as const;
 const RULE_SETS = ['published', 'draft'] as const;
@@ -269,3 +271,64 @@ async function beginsWithField(file: File): Promise<boolean> {
   const start = await file.slice(0, FIELD_CHARS_MAX).text();
   return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);
 }
+
+/** The dry-run result for one recipient, with each rule that was evaluated. */
+function DryRunResult({ decision }: { decision: DryRunDecision }) {
+  const { t } = useTranslation();
+  return (
+    <Card title={decision.recipient} aside={<BodyText>{t(`direction.${decision.direction}`)}</BodyText>}>
+      <RowTitle>{resultText(decision, t)}</RowTitle>
+      <BodyText>
+        {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
+      </BodyText>
+      {decision.actions.length > 0 && (
+        <List size="sm" spacing={2}>
+          {decision.actions.map((action, index) => (
+            <List.Item key={action}>{reasonText(decision.actionCodes?.[index], action, t)}</List.Item>
+          ))}
+        </List>
+      )}
+      {decision.copies.map((copy) => (
+        <DryRunCopy
+          key={`${copy.deliverTo} ${copy.result}`}
+          copy={copy}
+          isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
+        />
+      ))}
+      <EvaluatedRules rules={decision.reasons} />
+    </Card>
+  );
+}
+
+type Copy = DryRunDecision['copies'][number];
+
+/**
+ * One message that would be sent: its recipient, the keys used, and the header fields visible in transit. `isOnly` omits
+ * the recipient and result, which the parent already shows.
+ */
+function DryRunCopy({ copy, isOnly }: { copy: Copy; isOnly: boolean }) {
+  const { t } = useTranslation();
+  const { deliverTo, encryptsWith, signsWith, header } = copy;
+  return (
+    <Stack gap={2}>
+      {!isOnly && (
+        <RowTitle>
+          {deliverTo}: {resultText(copy, t)}
+        </RowTitle>
+      )}
+      {encryptsWith && <BodyText>{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</BodyText>}
+      {signsWith && <BodyText>{t('dryRun.signsWith', { key: describeKey(signsWith) })}</BodyText>}
+      {header && (
+        <details className="sg-details">
+          <summary>{t('dryRun.header')}</summary>
+          <pre className="sg-source">{header.map(({ name, value }) => `${name}: ${value}`).join('\n')}</pre>
+        </details>
+      )}
+    </Stack>
+  );
+}
+
+const ID_DIGITS = 16;
+
+const describeKey = ({ name, issuer, fingerprint }: NonNullable<Copy['signsWith']>): string =>
+  [name, issuer, fingerprint.slice(0, ID_DIGITS)].filter((part) => part !== '').join(' · ');

@@ -36,7 +36,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
   const tone = evaluated.holds ? 'good' : 'none';
   const result = t(evaluated.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
   if ('condition' in evaluated) {
-    const { condition, saw: actualValue } = evaluated;
+    const { condition, saw: actual } = evaluated;
     return (
       <List.Item>
         <StatusBadge tone={tone}>
@@ -44,9 +44,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
-            {actualValue === ''
-              ? t('dryRun.sawNothing')
-              : t('dryRun.saw', { value: describeValue(actualValue, t) })}
+            {actual === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: describeValue(actual, t) })}
           </Hint>
         )}
       </List.Item>
@@ -70,5 +68,5 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
 const KEYWORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 
 /** Translates known keywords. Any other value comes from the message and is shown unchanged. */
-const describeValue = (actualValue: string, t: TFunction): string =>
-  KEYWORDS.includes(actualValue) ? t(`dryRun.seen.${actualValue}`) : actualValue;
+const describeValue = (actual: string, t: TFunction): string =>
+  KEYWORDS.includes(actual) ? t(`dryRun.seen.${actual}`) : actual;

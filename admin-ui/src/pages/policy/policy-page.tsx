@@ -20,7 +20,7 @@ import { DraftDiff } from './draft-diff.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { DraftEditor } from './editor/draft-editor.tsx';
-import { PolicyScope, usePolicyScope } from './editor/policy-scope.ts';
+import { PolicyScope, usePolicyScope } from './editor/policy-context.ts';
 import { RuleCards } from './editor/rule-card.tsx';
 import { NoticesTab } from './notices-tab.tsx';
 import { DraftNotice, RuleSetNotes, UndoButton } from './publishing.tsx';

@@ -13,7 +13,7 @@ import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { DraftDiff } from './draft-diff.tsx';
-import { usePolicyScope } from './editor/policy-scope.ts';
+import { usePolicyScope } from './editor/policy-context.ts';
 
 type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
 
@@ -67,7 +67,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
         opened={action !== null}
         title={t(`rules.${dialogAction}`)}
         explanation={t(`rules.${dialogAction}Text`)}
-        needed={dialogAction !== 'discard'}
+        needsReason={dialogAction !== 'discard'}
         dangerous={dialogAction === 'discard'}
         blocked={dialogAction === 'schedule' && from === ''}
         onClose={() => setAction(null)}

@@ -120,15 +120,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const can = useCan();
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
-  const {
-    address,
-    isPossible,
-    goes: toErase,
-    follows: consequences,
-    remains,
-    otherAddresses,
-    waiting,
-  } = preview;
+  const { address, isPossible, goes: toErase, remains, otherAddresses, waiting } = preview;
   const mayHaveUndelivered = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
@@ -144,7 +136,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
       />
       <BulletList
         title={t('erasure.followsTitle')}
-        lines={consequences.map((one) => t(`erasure.follows.${one}`))}
+        lines={preview.follows.map((consequence) => t(`erasure.follows.${consequence}`))}
       />
       <BulletList
         title={t('erasure.remainsTitle')}

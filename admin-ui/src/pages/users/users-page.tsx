@@ -160,7 +160,7 @@ function CreateKeysDialog({ address, onClose }: { address: string; onClose(): vo
       title={t('people.createKeys.title', { address })}
       explanation={t('people.createKeys.text')}
       action={t('domainKeys.renew.action')}
-      needed={false}
+      needsReason={false}
       onClose={onClose}
       onConfirm={(reason) => api.certificates.createKeys.mutate({ address, technology, reason })}
       success={t('people.createKeys.done', { address })}

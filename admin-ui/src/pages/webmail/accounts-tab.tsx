@@ -89,7 +89,6 @@ const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   closed: 'none',
 };
 
-/** One account, with its state and an action menu. */
 function AccountItem({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
   const { t } = useTranslation();
   const details = [

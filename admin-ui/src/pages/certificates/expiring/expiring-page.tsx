@@ -78,12 +78,8 @@ function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
-  const choose = useAction(
-    (enabled: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: enabled }),
-    {
-      invalidates: [KEY],
-    },
-  );
+  const setEnabled = (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted });
+  const choose = useAction(setEnabled, { invalidates: [KEY] });
   if (!query.data) return null;
   return (
     <>

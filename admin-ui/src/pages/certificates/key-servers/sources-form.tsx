@@ -22,7 +22,6 @@ import { Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
-/** The query key of the key search state. */
 export const KEY_SEARCH = ['keySearch'];
 
 const SECOND_MS = 1000;
@@ -129,7 +128,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
       {editing && (
         <SourceDialog
           source={editing.source}
-          taken={sources.filter((_, i) => i !== editing.at).map(({ name }) => name)}
+          otherNames={sources.filter((_, i) => i !== editing.at).map(({ name }) => name)}
           onClose={() => setEditing(null)}
           onDone={(source) => {
             setSources([...sources.slice(0, editing.at), source, ...sources.slice(editing.at + 1)]);
@@ -219,8 +218,7 @@ function newSource(kind: KeySource['kind'], name: string): KeySource {
 
 interface SourceDialogProps {
   readonly source: KeySource;
-  /** The names of the other sources. */
-  readonly taken: readonly string[];
+  readonly otherNames: readonly string[];
   onClose(): void;
   onDone(source: KeySource): void;
 }
@@ -228,7 +226,7 @@ interface SourceDialogProps {
 type SourceValues = KeySource & { addressList: string };
 
 /** The connection settings of a key server. */
-function SourceDialog({ source, taken: otherNames, onClose, onDone }: SourceDialogProps) {
+function SourceDialog({ source, otherNames, onClose, onDone }: SourceDialogProps) {
   const { t } = useTranslation();
   const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
   const { addressList, ...draft } = form.values;

@@ -137,7 +137,6 @@ interface ServerDialogProps {
   onClose(): void;
 }
 
-/** Adds or edits a timestamp server. */
 function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
   const { t } = useTranslation();
   const form = useForm({

@@ -124,12 +124,9 @@ const SECRET_USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly 
 };
 
 /** Rotates the secrets shared between the gateway and the provider's rules. Both secrets are valid until the old one is dropped. */
-function SecretsCard({
-  server: { name, settings, oldWords: usesWithOldSecret },
-}: {
-  server: CloudServerRow;
-}) {
+function SecretsCard({ server }: { server: CloudServerRow }) {
   const { t } = useTranslation();
+  const { name, settings, oldWords: usesWithOldSecret } = server;
   const can = useCan();
   const [use, setUse] = useState<SecretUse | null>(null);
   const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });

@@ -13,7 +13,6 @@ import { Card } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { LongText, StatusBadge } from '../../../components/text.tsx';
 
-/** Query key of the cloud mail servers. */
 export const CLOUD_KEY = ['cloud'];
 
 export interface StepProps {

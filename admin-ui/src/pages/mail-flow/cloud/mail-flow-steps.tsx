@@ -194,35 +194,25 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
 }
 
 /** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
-export function ReturnStep({
-  number,
-  server: { name, returns: hasReturnRoute, whyNoReturn: blockedReason },
-}: StepProps) {
+export function ReturnStep({ number, server }: StepProps) {
   const { t } = useTranslation();
+  const { name, returns: isOn, whyNoReturn: blockedReason } = server;
   const can = useCan();
-  const title = t(hasReturnRoute ? 'cloud.return.off' : 'cloud.return.on');
+  const title = t(isOn ? 'cloud.return.off' : 'cloud.return.on');
   return (
-    <CloudStep
-      number={number}
-      title={t('cloud.return.title')}
-      text={t('cloud.return.text')}
-      done={hasReturnRoute}
-    >
-      {!hasReturnRoute && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
+    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={isOn}>
+      {!isOn && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
       {can('cloud.switchReturn') && (
         <ReasonButton
           button={
-            <Button
-              variant={hasReturnRoute ? 'default' : 'filled'}
-              disabled={!hasReturnRoute && blockedReason !== null}
-            >
+            <Button variant={isOn ? 'default' : 'filled'} disabled={!isOn && blockedReason !== null}>
               {title}
             </Button>
           }
           title={title}
-          explanation={t(hasReturnRoute ? 'cloud.return.offText' : 'cloud.return.onText')}
-          dangerous={hasReturnRoute}
-          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !hasReturnRoute, reason })}
+          explanation={t(isOn ? 'cloud.return.offText' : 'cloud.return.onText')}
+          dangerous={isOn}
+          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !isOn, reason })}
           invalidates={[CLOUD_KEY]}
         />
       )}

@@ -54,7 +54,7 @@ function RejectionsCard() {
           title={t('connectionRules.refused')}
           empty={<BodyText p="md">{t('connectionRules.nothingRefused')}</BodyText>}
           rows={rows}
-          cut={t('connectionRules.onlyLast')}
+          truncationNote={t('connectionRules.onlyLast')}
           columns={[
             { label: t('list.time'), value: (row) => row.atMs, isTime: true },
             { label: t('list.address'), value: (row) => row.peer },

@@ -123,7 +123,6 @@ function CheckResult({ result: { problems, missed: wouldReject } }: { result: Ru
 
 const joinList = (items: readonly (string | number)[]): string => items.join(', ');
 
-/** Describes which connections a rule matches. */
 function describeMatch(rule: ConnectionRule, t: TFunction): string {
   const parts = [
     rule.peers && t('connectionRules.whom.peers', { list: joinList(rule.peers) }),

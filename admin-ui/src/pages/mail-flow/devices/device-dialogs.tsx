@@ -74,9 +74,8 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
     else if (action === 'distrust' && credential === 'password')
       await api.devices.dropPasswords.mutate({ name, reason });
     else if (action === 'distrust') {
-      const selectedCertificate = device.certificates[Number(credential)];
-      if (selectedCertificate)
-        await api.devices.distrust.mutate({ name, certificate: selectedCertificate, reason });
+      const selected = device.certificates[Number(credential)];
+      if (selected) await api.devices.distrust.mutate({ name, certificate: selected, reason });
     } else if (action === 'remove') await api.devices.remove.mutate({ name, reason });
     else await api.devices.switch.mutate({ name, on: action === 'enable', reason });
   };
@@ -97,7 +96,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
     <ReasonDialog
       {...dialogTexts(t, `devices.act.${action}`, { name })}
       dangerous={['distrust', 'disable', 'remove'].includes(action)}
-      needed={['distrust', 'disable', 'enable', 'remove'].includes(action)}
+      needsReason={['distrust', 'disable', 'enable', 'remove'].includes(action)}
       blocked={action === 'trust' && certificate.trim() === '' && host.trim() === ''}
       staysOpen={action === 'password'}
       onClose={onClose}
@@ -138,7 +137,6 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
   );
 }
 
-/** Describes a certificate that authenticates a device. */
 export const describeCertificate = (one: DeviceRow['certificates'][number], t: TFunction): string =>
   one.by === 'name'
     ? t('devices.proof.name', { name: one.name })
@@ -188,7 +186,7 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
       title={t(device ? 'devices.editTitle' : 'devices.add')}
       explanation={t('devices.dialogText')}
       action={t('devices.save')}
-      needed={device !== null}
+      needsReason={device !== null}
       blocked={name.trim() === '' || senders.trim() === '' || (byAddress && peers.trim() === '')}
       onClose={onClose}
       onConfirm={save}

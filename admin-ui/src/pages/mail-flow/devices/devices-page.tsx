@@ -116,7 +116,6 @@ interface DeviceItemProps {
   onAction(action: DeviceAction): void;
 }
 
-/** One device: its allowed senders, credentials and actions. */
 function DeviceItem({ device, onEdit, onAction }: DeviceItemProps) {
   const { t } = useTranslation();
   const can = useCan();

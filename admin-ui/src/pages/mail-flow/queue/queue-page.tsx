@@ -104,7 +104,7 @@ function Lists({ list, pages, columns }: ListsProps) {
           <ListCard
             title={t('queue.domains')}
             rows={list.domains}
-            cut={list.hasMoreDomains && t('queue.moreDomains')}
+            truncationNote={list.hasMoreDomains && t('queue.moreDomains')}
             columns={[
               { label: t('list.domain'), value: (row) => row.domain },
               { label: t('mails.nav'), value: (row) => row.mails },

@@ -53,7 +53,7 @@ export function TlsPage() {
                 <RowList
                   name={t('tlsOut.title')}
                   rows={domains}
-                  cut={isTruncated && t('tlsOut.cut')}
+                  truncationNote={isTruncated && t('tlsOut.cut')}
                   columns={[
                     { label: t('list.domain'), value: (row) => row.domain },
                     { label: t('list.succeeded'), value: (row) => row.succeeded },
@@ -191,16 +191,7 @@ function CheckCard() {
 
 function CheckResult({ result }: { result: TlsCheck }) {
   const { t } = useTranslation();
-  const {
-    domain,
-    safety: securityLevel,
-    problem,
-    route,
-    hosts,
-    mtaSts,
-    isSigned: hasDnssec,
-    reports,
-  } = result;
+  const { domain, safety: securityLevel, problem, route, hosts, mtaSts, isSigned, reports } = result;
   return (
     <Stack gap="sm">
       <ItemTitle>{domain}</ItemTitle>
@@ -218,7 +209,7 @@ function CheckResult({ result }: { result: TlsCheck }) {
       ))}
       {route === null && (
         <Hint long>
-          {t(`tlsOut.dane.${hasDnssec === null ? 'off' : hasDnssec ? 'signed' : 'unsigned'}`)}{' '}
+          {t(`tlsOut.dane.${isSigned === null ? 'off' : isSigned ? 'signed' : 'unsigned'}`)}{' '}
           {mtaSts
             ? t('tlsOut.mtaSts', { mode: mtaSts.mode, mx: mtaSts.mx.join(', ') })
             : t('tlsOut.noMtaSts')}{' '}

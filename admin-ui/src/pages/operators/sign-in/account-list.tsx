@@ -51,12 +51,8 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
         name={t('accounts.title')}
         rows={accounts}
         columns={[
-          { label: t('sessions.operator'), value: (entry) => entry.id },
-          {
-            label: t('sessions.by'),
-            value: (entry) => t(`accounts.way.${signInMethod(entry)}`),
-            filter: true,
-          },
+          { label: t('sessions.operator'), value: (row) => row.id },
+          { label: t('sessions.by'), value: (row) => t(`accounts.way.${signInMethod(row)}`), filter: true },
           { label: t('factors.title'), value: detailsOf },
         ]}
         renderRow={(entry) => (

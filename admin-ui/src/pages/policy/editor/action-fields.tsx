@@ -146,18 +146,17 @@ const ordersWith = (own: readonly Method[]): readonly (readonly Method[])[] =>
 
 function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
   const { t } = useTranslation();
-  const describeMethods = (methods: readonly Method[]): string =>
-    methods.map((m) => t(`technology.${m}`)).join(', ');
+  const toOption = (methods: readonly Method[]) => ({
+    value: methods.join(),
+    label: methods.map((m) => t(`technology.${m}`)).join(', '),
+  });
   return (
     <Group gap="xs">
       <SelectField
         aria-label={t('action.field.methods')}
         value={action.methods.join()}
         onChange={(choice) => onChange({ ...action, methods: choice.split(',') as Method[] })}
-        data={ordersWith(action.methods).map((methods) => ({
-          value: methods.join(),
-          label: describeMethods(methods),
-        }))}
+        data={ordersWith(action.methods).map(toOption)}
       />
       <OptionSelect
         name="otherwise"

@@ -26,7 +26,6 @@ interface ConditionEditorProps {
 }
 
 const GROUPS: readonly ConditionGroup[] = ['all', 'any', 'not'];
-/** The initial value of a new condition. */
 const NEW_CONDITION: Condition = { direction: 'outgoing' };
 const LOCAL_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 

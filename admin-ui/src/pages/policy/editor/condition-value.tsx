@@ -10,7 +10,7 @@ import {
   type GroupCondition,
   GroupValue,
 } from './directory-value.tsx';
-import { useListNames } from './rule-set-names.ts';
+import { useListNames } from './policy-context.ts';
 import { withOptional } from './shared-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
 

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { directoryNamesQuery } from '../../../api/queries.ts';
 import { type FieldProps, SelectField } from '../../../components/fields.tsx';
 import { conditionText } from './condition-kinds.ts';
-import { useListNames } from './rule-set-names.ts';
+import { useListNames } from './policy-context.ts';
 
 type Who = 'sender' | 'recipient';
 type Patterns = string | string[];

@@ -11,18 +11,16 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { usePolicyScope } from './policy-scope.ts';
+import { usePolicyScope } from './policy-context.ts';
 import { RuleSetCards } from './rule-set-cards.tsx';
 
-export function DraftEditor({
-  ruleSet,
-  version,
-  onClose,
-}: {
-  ruleSet: RuleSet;
-  version: number;
+interface DraftEditorProps {
+  readonly ruleSet: RuleSet;
+  readonly version: number;
   onClose(): void;
-}) {
+}
+
+export function DraftEditor({ ruleSet, version, onClose }: DraftEditorProps) {
   const { t } = useTranslation();
   const draft = useDraft(ruleSet, version, () => {
     toast(t('rules.saved'));

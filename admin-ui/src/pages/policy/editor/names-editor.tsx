@@ -28,9 +28,7 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
   const form = useForm({ name: '' });
   const { name } = form.values;
   const valid = NAME.test(name) && !Object.hasOwn(named, name);
-  const all = Object.fromEntries(
-    Object.entries(named).map(([listName, entries]) => [listName, [...entries]]),
-  );
+  const all = Object.fromEntries(Object.entries(named).map(([key, entries]) => [key, [...entries]]));
   const add = form.onSubmit(() => {
     if (!valid) return;
     onChange({ ...all, [name]: [] });

@@ -10,9 +10,9 @@ import { Notice } from '../../../components/notice.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { CommandsEditor } from './commands-editor.tsx';
 import { NamesEditor } from './names-editor.tsx';
+import { RuleSetNamesProvider } from './policy-context.ts';
 import { RuleCard } from './rule-card.tsx';
 import { RuleEditor } from './rule-editor.tsx';
-import { RuleSetNamesProvider } from './rule-set-names.ts';
 import {
   MeetingRequestsOption,
   RuleSetSwitch,
@@ -68,7 +68,6 @@ const newRule = (name: string): Rule => ({
   passes: [{ actions: [{ do: 'hold' }] }],
 });
 
-/** Applies a toolbar action to the rule at `index`. */
 function applyTool(ruleSet: RuleSet, tool: RuleTool, index: number): Rule[] {
   const { rules } = ruleSet;
   const rule = rules[index]!;

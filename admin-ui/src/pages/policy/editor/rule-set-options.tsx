@@ -9,7 +9,6 @@ import { Hint } from '../../../components/text.tsx';
 
 type SwitchName = 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';
 
-/** An on/off option of the rule set, with its explanation. */
 export function RuleSetSwitch({ texts, value, onChange }: FieldProps<boolean> & { texts: SwitchName }) {
   const { t } = useTranslation();
   return (

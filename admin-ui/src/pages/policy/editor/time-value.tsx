@@ -3,7 +3,7 @@
 import { Autocomplete, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { type FieldProps, SelectField, TextField } from '../../../components/fields.tsx';
-import { useDayNames } from './rule-set-names.ts';
+import { useDayNames } from './policy-context.ts';
 
 export interface Time {
   readonly weekdays?: readonly string[];

@@ -62,7 +62,7 @@ export function AlertsPage() {
       {editing !== null && (
         <ChannelDialog
           channel={editing === 'new' ? null : editing}
-          taken={query.data ?? []}
+          existingChannels={query.data ?? []}
           onClose={() => setEditing(null)}
         />
       )}

@@ -70,13 +70,12 @@ export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
 interface ChannelDialogProps {
   /** Null for a new channel. */
   readonly channel: Channel | null;
-  /** The existing channels, whose names cannot be reused. */
-  readonly taken: readonly Channel[];
+  /** Their names cannot be reused. */
+  readonly existingChannels: readonly Channel[];
   onClose(): void;
 }
 
-/** Adds or edits an alert channel. */
-export function ChannelDialog({ channel, taken: existingChannels, onClose }: ChannelDialogProps) {
+export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDialogProps) {
   const { t } = useTranslation();
   const isTargetHidden = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
   const form = useForm({

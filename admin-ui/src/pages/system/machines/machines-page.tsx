@@ -44,7 +44,6 @@ type MachineState = NonNullable<MachineRow['state']>;
 const TONES = { running: 'good', draining: 'warn', stopped: 'bad' } as const;
 const LEVELS = ['running', 'draining', 'stopped'] as const;
 
-/** One machine and its actions. */
 function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -225,7 +224,7 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
   const { level, minutes } = form.values;
   return (
     <ReasonDialog
-      needed={false}
+      needsReason={false}
       title={`${gateway}: ${t('machines.log.action')}`}
       explanation={t('machines.log.text')}
       action={t('machines.log.set')}

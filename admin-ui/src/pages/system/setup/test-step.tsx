@@ -31,17 +31,14 @@ function verdictOf(mail: MessageTrace, tryOut: boolean): keyof typeof TONES {
   return tryOut ? 'kept' : 'protected';
 }
 
-function TestTrace({
-  from,
-  to,
-  sinceMs,
-  tryOut,
-}: {
-  from: string;
-  to: string;
-  sinceMs: number;
-  tryOut: boolean;
-}) {
+interface TestTraceProps {
+  readonly from: string;
+  readonly to: string;
+  readonly sinceMs: number;
+  readonly tryOut: boolean;
+}
+
+function TestTrace({ from, to, sinceMs, tryOut }: TestTraceProps) {
   const { t } = useTranslation();
   const { data: mail, error } = useQuery({
     queryKey: ['test-mail', from, to, sinceMs],

@@ -61,6 +61,7 @@ export function ServerStep({ form, isNew, once: oneTimePurpose }: StepProps) {
 export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
   const { user } = form.values;
   const { t } = useTranslation();
+  const passwordHelp = isNew ? t('directories.passwordHelp') : t('directories.passwordKept');
   return (
     <>
       <TextField
@@ -75,9 +76,7 @@ export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
       />
       <PasswordInput
         label={t('keyServers.password')}
-        description={
-          !oneTimePurpose && (isNew ? t('directories.passwordHelp') : t('directories.passwordKept'))
-        }
+        description={!oneTimePurpose && passwordHelp}
         autoComplete="new-password"
         value={user?.password ?? ''}
         onChange={(event) =>

@@ -7,17 +7,7 @@ import { RowTitle } from '../../../components/text.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   const { t } = useTranslation();
-  const {
-    added,
-    changed,
-    gone: removed,
-    losing,
-    problems,
-    attributes,
-    idleRules,
-    circles: cycles,
-    withoutAddress,
-  } = preview;
+  const { added, changed, gone: removed, losing, problems, attributes, idleRules, withoutAddress } = preview;
   return (
     <>
       <Notice tone={preview.mustConfirm ? 'warn' : 'calm'}>
@@ -60,7 +50,7 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
           ))}
         </Notice>
       )}
-      {cycles.length > 0 && <GroupCycles circles={cycles} />}
+      {preview.circles.length > 0 && <GroupCycles circles={preview.circles} />}
     </>
   );
 }

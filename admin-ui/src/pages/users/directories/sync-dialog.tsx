@@ -77,19 +77,11 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
 
 function Seats({ seats }: { seats: SeatsPreview }) {
   const { t } = useTranslation();
-  const {
-    size,
-    given: assigned,
-    retired,
-    renamed,
-    operators,
-    strangers: outsideDomains,
-    emptyGroups,
-  } = seats;
+  const { size, retired, renamed, operators, strangers: outsideDomains, emptyGroups } = seats;
   return (
     <>
       <Text fw={600}>{t('directories.seats', { count: size })}</Text>
-      <SampleList title={t('directories.given')} {...assigned} />
+      <SampleList title={t('directories.given')} {...seats.given} />
       <SampleList title={t('directories.retired')} {...retired} />
       <SampleList
         title={t('directories.renamed')}

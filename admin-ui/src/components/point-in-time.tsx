@@ -1,9 +1,10 @@
-/** Inputs for a moment, as either a date and time or a log position. The one edited last applies. */
+/** Choosing a past moment, and waiting until it can be shown. */
 
-import { Group } from '@mantine/core';
+import { Group, Progress, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextField } from './fields.tsx';
+import { BodyText } from './text.tsx';
 
 const MINUTE_MS = 60_000;
 
@@ -21,6 +22,7 @@ interface PointInTimeFieldsProps {
   onChange(moment: string): void;
 }
 
+/** Inputs for a moment, as either a date and time or a log position. The one edited last applies. */
 export function PointInTimeFields({ label, initial, onChange }: PointInTimeFieldsProps) {
   const { t } = useTranslation();
   const [inputs, setInputs] = useState({
@@ -49,5 +51,16 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
         onChange={(input) => update('', input.replace(/\D/g, ''))}
       />
     </Group>
+  );
+}
+
+/** The progress of replaying the log up to a past moment. */
+export function ReplayProgress({ done, total }: { readonly done: number; readonly total: number }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="xs" role="status">
+      <BodyText>{total === 0 ? t('past.waiting') : t('past.reading', { done, total })}</BodyText>
+      <Progress value={total === 0 ? 0 : (100 * done) / total} aria-label={t('past.waiting')} />
+    </Stack>
   );
 }

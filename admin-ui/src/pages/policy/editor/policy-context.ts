@@ -1,0 +1,21 @@
+/** Which rule set the page shows (the common one, or an organisation's), and the names that it defines. */
+import { createContext, useContext } from 'react';
+import type { RuleSet } from '../../../api/types.ts';
+
+/** The names defined by the rule set being edited, for the condition fields that refer to them. */
+const RuleSetNames = createContext<Pick<RuleSet, 'lists' | 'days'>>({});
+
+export const RuleSetNamesProvider = RuleSetNames.Provider;
+
+export const useListNames = (): string[] =>
+  Object.keys(useContext(RuleSetNames).lists ?? {}).map((name) => `list:${name}`);
+
+export const useDayNames = (): string[] => Object.keys(useContext(RuleSetNames).days ?? {});
+
+/** Undefined means the common rule set or, for an operator limited to one organisation, that organisation's. */
+export const PolicyScope = createContext<string | undefined>(undefined);
+
+export const usePolicyScope = (): { readonly organisation?: string } => {
+  const organisation = useContext(PolicyScope);
+  return organisation === undefined ? {} : { organisation };
+};
