@@ -54,7 +54,7 @@ export type Cluster =
       readonly departure: Departure | null;
     } & RenewalState);
 
-type FormedCluster = Extract<Cluster, { status: 'formed' }>;
+export type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 
 export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, ClusterRefusal> = {
   zero: { status: 'single' },

@@ -6,8 +6,13 @@
 
 import type { LocalLog } from '#consensus/local-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
-import type { Admission, JoinRequest, NewToken } from '#node/cluster/membership/join-protocol.ts';
-import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
+import type {
+  Admission,
+  JoinRequest,
+  NewToken,
+  Readmission,
+  ReadmitRequest,
+} from '#node/cluster/membership/join-protocol.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -91,7 +91,6 @@ export function ledgerService(
   };
 }
 
-/** Collects events into chunks. */
 class EventChunk {
   events: StoredEvent[] = [];
   #bytes = 0;

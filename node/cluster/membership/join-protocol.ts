@@ -1,5 +1,6 @@
 /**
  * The protocol between a joining gateway and the one that admits it: `POST /join`, JSON in both directions.
+ * `POST /generation` readmits a gateway from an older generation.
  *
  * The response lists certificates and members and contains no secrets. The cluster key is delivered through the vault,
  * sealed to the joiner's node key.
@@ -7,6 +8,8 @@
 import { z } from 'zod';
 import type { ByCertificate } from './certificate-names.ts';
 import { knownMember, nodeAuthorities, someAuthorities } from './cluster-file.ts';
+
+export const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
 export const JOIN_BODY_BYTES_MAX = 64 * 1024; // Five public keys and some names.
 
@@ -119,3 +122,19 @@ export interface NewToken {
 export type Admission =
   | { readonly kind: 'admitted'; readonly answer: JoinResponse }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal; readonly detail: string };
+
+export const readmitRequestSchema = z.strictObject({
+  v: z.literal(1),
+  /** SubjectPublicKeyInfo, DER, base64url. */
+  publicKeys: z.record(z.enum(JOINER_CERTIFICATES), z.string()),
+  head: z.strictObject({
+    position: z.string().regex(/^\d{1,20}$/),
+    hash: z.string().regex(/^[0-9a-f]{64}$/),
+  }),
+});
+export type ReadmitRequest = z.infer<typeof readmitRequestSchema>;
+
+/** `onChain`: the requester's head is part of the new generation's log. */
+export type Readmission =
+  | (Extract<Admission, { kind: 'admitted' }> & { readonly onChain: boolean })
+  | Extract<Admission, { kind: 'refused' }>;

@@ -24,10 +24,9 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { generationRoutes } from './generation-routes.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
-import { joinRoute } from './join-route.ts';
-import type { OthersCalls } from './others-wire.ts';
+import { generationRoutes, joinRoute } from './membership-routes.ts';
+import type { OthersCalls } from './others-client.ts';
 import { requestTrace, requestWaiting, traceRoute, waitingRoute } from './web-routes.ts';
 
 const RENEWED_POLL_MS = 2000; // The same interval at which `ledger` checks whether the certificates need renewal.

@@ -10,7 +10,7 @@ import { type ClosableRoute, jsonBody, jsonReply } from '#node/cluster/peer/link
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
+import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-client.ts';
 
 const REQUEST_BYTES_MAX = 16 * 1024;
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.

@@ -24,11 +24,10 @@ export async function callGateway<T>(
     });
     if (status !== 200 && status !== 409) return null;
     const value: unknown = JSON.parse(bytes.toString('utf8'));
-    const claimed = status === 409 ? claimedResponseSchema.safeParse(value) : null;
-    if (claimed?.success) onDeposed(claimed.data.epoch, claimed.data.owner);
-    if (status === 409) return null;
-    const checked = response.safeParse(value);
-    return checked.success ? checked.data : null;
+    if (status === 200) return response.safeParse(value).data ?? null;
+    const claimed = claimedResponseSchema.safeParse(value);
+    if (claimed.success) onDeposed(claimed.data.epoch, claimed.data.owner);
+    return null;
   } catch {
     return null;
   }

@@ -138,10 +138,8 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         tried.add(node);
         const beganNs = nowNs();
         const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, leftMs());
-        const outcome = await put(
-          { node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' },
-          body,
-        );
+        const isOwned = purpose === 'repair';
+        const outcome = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
         if (outcome === 'copied' && ports.mayHold(node)) {
           for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
           postponed.delete(`${node} ${spoolId}`);

@@ -55,15 +55,8 @@ export function copyRequests(
   const queues = new Map<string, HolderQueue>();
   const noBatchingUntilMs = new Map<string, number>();
 
-  function sendSingle({
-    node,
-    epoch,
-    spoolId,
-    sizeBytes,
-    body,
-    timeoutMs,
-    isOwned,
-  }: CopyRequest): Promise<CopyResponse> {
+  function sendSingle(copy: CopyRequest): Promise<CopyResponse> {
+    const { node, epoch, spoolId, sizeBytes, body, timeoutMs, isOwned } = copy;
     const headers = {
       [EPOCH_HEADER]: String(epoch),
       [SIZE_HEADER]: String(sizeBytes),

@@ -172,10 +172,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const notes = notesOf(owner);
     for (const one of store.epochsOf(owner)) {
       if (one.epoch >= epoch) continue;
-      await store.discard(
-        owner,
-        [...one.ids].filter((id) => notes.adopterOf(id) === null),
-      );
+      const unadopted = [...one.ids].filter((id) => notes.adopterOf(id) === null);
+      await store.discard(owner, unadopted);
     }
   }
 
@@ -185,11 +183,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     schema: z.ZodType<T>,
     handle: (query: T) => Promise<PeerReply>,
   ): Promise<PeerReply> {
-    return withJsonBody(
-      request,
-      schema,
-      async (query) => refusal(request.from, query.epoch) ?? handle(query),
-    );
+    const handleIfCurrent = async (query: T) => refusal(request.from, query.epoch) ?? handle(query);
+    return withJsonBody(request, schema, handleIfCurrent);
   }
 
   const POSTS: Record<string, (request: PeerRequest) => Promise<PeerReply>> = {

@@ -21,12 +21,8 @@ export class DrainTrigger {
   }
 
   /** Call periodically as well as on changes, because of the timeout. */
-  update({
-    self,
-    members,
-    quorum,
-    departure,
-  }: Pick<ClusterView, 'self' | 'members' | 'quorum' | 'departure'>): void {
+  update(view: Pick<ClusterView, 'self' | 'members' | 'quorum' | 'departure'>): void {
+    const { self, members, quorum, departure } = view;
     if (!members.some(({ node }) => node === self)) return;
     if (quorum) this.#noQuorumSinceMs = null;
     else this.#noQuorumSinceMs ??= this.#nowMs();

@@ -19,11 +19,9 @@ export interface LocalMessages {
 }
 
 /** The directories where messages arrive: from SMTP, the portal and webmail. */
-const incomingFolders = ({
-  spoolIncoming,
-  portalBackendIncoming,
-  webmailIncoming,
-}: Layout): readonly string[] => [spoolIncoming, portalBackendIncoming, webmailIncoming];
+function incomingFolders(layout: Layout): readonly string[] {
+  return [layout.spoolIncoming, layout.portalBackendIncoming, layout.webmailIncoming];
+}
 
 export async function localMessages(layout: Layout): Promise<LocalMessages> {
   const live = new Set<string>();
@@ -43,7 +41,6 @@ export async function localMessages(layout: Layout): Promise<LocalMessages> {
 
 /** Messages by location: in or before the pipeline, queued, or quarantined. One can be both queued and quarantined. */
 export interface MessageLocations {
-  /** In or before the pipeline. */
   readonly line: ReadonlySet<string>;
   readonly queued: ReadonlySet<string>;
   readonly held: ReadonlySet<string>;

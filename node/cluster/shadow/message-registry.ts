@@ -132,7 +132,8 @@ export class MessageRegistry {
 
   /** Applies a notification and returns its effect on the message. */
   apply(notification: ProgressNotification): 'nothing' | 'progress' | 'done' {
-    const message = this.#messages.get(notification.spoolId);
+    const { spoolId } = notification;
+    const message = this.#messages.get(spoolId);
     if (!message) return 'nothing';
     switch (notification.type) {
       case 'decided':
@@ -145,11 +146,7 @@ export class MessageRegistry {
         message.queued.add(notification.queueId);
         message.reported.add(notification.queueId);
         if (!notification.bounced) return 'nothing';
-        this.learn({
-          spoolId: notification.spoolId,
-          recipients: [],
-          left: bouncedMarkers(notification.bounced),
-        });
+        this.learn({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
         break;
       case 'delivered':
         for (const address of notification.to) message.delivered.add(`${notification.queueId} ${address}`);

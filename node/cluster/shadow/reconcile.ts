@@ -310,8 +310,7 @@ export class Reconcile {
       });
     // After a takeover, the return procedure settles who owns the message.
     if (result === 'deposed' || result.holder === null) return;
-    const message = this.#ports.registry.get(id);
-    if (message) this.#copied(id, result.holder);
+    if (this.#ports.registry.get(id)) this.#copied(id, result.holder);
     else this.#ports.notifier.discard(result.holder, id); // It finished meanwhile.
   }
 }

@@ -62,10 +62,8 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   async function pushJournal(holder: string, journal: JournalName): Promise<void> {
     const key = `${holder} ${journal}`;
     if (positions.get(key) === undefined) {
-      positions.set(
-        key,
-        await put(holder, journal, { from: undefined, at: { inode: 0, offset: 0 }, lines: [] }),
-      );
+      const probe = { from: undefined, at: { inode: 0, offset: 0 }, lines: [] };
+      positions.set(key, await put(holder, journal, probe));
     }
     const from = positions.get(key) ?? null;
     for (const { lines, checkpoint } of newLines(folder, journal, from)) {

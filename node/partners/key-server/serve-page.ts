@@ -60,16 +60,10 @@ export function servePage(
     const { language: chosen } = request.query;
     const language = isLanguage(chosen) ? chosen : browserLanguage(request);
     const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
-    const branding = await lookUp(
-      request.ip,
-      async () => (await keys.branding({ host, language })) ?? DEFAULT_BRANDING,
-    );
-    return {
-      language,
-      branding: branding.kind === 'found' ? branding.value : DEFAULT_BRANDING,
-      root: './',
-      returnPath: null,
-    };
+    const findBranding = async () => (await keys.branding({ host, language })) ?? DEFAULT_BRANDING;
+    const found = await lookUp(request.ip, findBranding);
+    const branding = found.kind === 'found' ? found.value : DEFAULT_BRANDING;
+    return { language, branding, root: './', returnPath: null };
   }
 
   app.get('/', async (request: FastifyRequest<Search>, reply: FastifyReply) => {

@@ -34,11 +34,8 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
 
   const serveKey = async (request: FastifyRequest<WkdRoute>, reply: FastifyReply): Promise<FastifyReply> => {
     if (!NAME.test(request.params.name)) return sendNotFound(reply);
-    const found = await lookUp(
-      request.ip,
-      () => person(request),
-      ({ openPgp }) => openPgp,
-    );
+    const findPerson = () => person(request);
+    const found = await lookUp(request.ip, findPerson, ({ openPgp }) => openPgp);
     allowCrossOrigin(reply);
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
     return reply

@@ -22,19 +22,11 @@ export interface PublicAppOptions {
   readonly limits: Pick<FastifyServerOptions, 'bodyLimit' | 'requestTimeout' | 'routerOptions'>;
 }
 
-export function createPublicApp({
-  certificate,
-  isTls,
-  proxy,
-  connections,
-  limits,
-}: PublicAppOptions): FastifyInstance {
+export function createPublicApp(site: PublicAppOptions): FastifyInstance {
+  const { certificate, isTls, proxy, connections, limits } = site;
   const hasProxies = proxy.trustedProxies.length > 0;
-  const options = {
-    ...limits,
-    trustProxy: hasProxies && [...proxy.trustedProxies],
-    forceCloseConnections: true,
-  };
+  const trustProxy = hasProxies && [...proxy.trustedProxies];
+  const options = { ...limits, trustProxy, forceCloseConnections: true };
   const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
   // The type of an HTTPS app differs only in its raw server.
   const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;

@@ -13,14 +13,8 @@ export interface Branding {
 const DEFAULT_COLOUR = '#1c5d99'; // The built-in template's colour.
 
 export function brandingOfDomain(models: ReadModels, domain: string, language: Language): Branding {
-  const { company, logo, accent, texts } = models.pdf.templateOf(
-    domain,
-    models.people.organisationOf(`@${domain}`),
-  );
-  return {
-    organisation: company || domain,
-    logo,
-    colour: accent ?? DEFAULT_COLOUR,
-    footer: texts[language].footer,
-  };
+  const organisation = models.people.organisationOf(`@${domain}`);
+  const { company, logo, accent, texts } = models.pdf.templateOf(domain, organisation);
+  const { footer } = texts[language];
+  return { organisation: company || domain, logo, colour: accent ?? DEFAULT_COLOUR, footer };
 }

@@ -82,13 +82,8 @@ export async function logIn(
   if (passwords.length === 0) return { kind: 'wrong' };
   const access = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(
-    ports.ledger,
-    pdfAccessDecider,
-    access,
-    attempt,
-    metaForStep(meta, 'attempt'),
-  );
+  const attemptMeta = metaForStep(meta, 'attempt');
+  const attempted = await execute(ports.ledger, pdfAccessDecider, access, attempt, attemptMeta);
   if (attempted.kind === 'refused') {
     const state = foldStream(pdfAccessDecider, await ports.ledger.readStream(access));
     return { kind: 'locked', untilMs: state.lockedUntil };

@@ -128,11 +128,8 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       if (uploads >= UPLOADS_MAX) {
         const message = await readMessage(request);
-        return sendPage(
-          reply,
-          503,
-          outcomePage(unbrandedPageContext(portal, request), 'unavailable', message),
-        );
+        const frame = unbrandedPageContext(portal, request);
+        return sendPage(reply, 503, outcomePage(frame, 'unavailable', message));
       }
       uploads += 1;
       try {

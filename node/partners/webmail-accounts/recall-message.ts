@@ -64,17 +64,10 @@ export async function recallItem(
   if (!recall) return 'none';
   if (recall.end !== null) return recall.end;
   const language = partnerLanguageOf(models, account, sender);
-  await queueForMailbox(
-    layout,
-    account,
-    (server) => ({
-      v: 1,
-      record: mailboxRecord(account, language),
-      item: null,
-      recall: { name: item, server },
-    }),
-    { servers: recall.servers, node, nowMs: meta.atMs },
-  );
+  const record = mailboxRecord(account, language);
+  const deliveryFor = (server: string) =>
+    ({ v: 1, record, item: null, recall: { name: item, server } }) as const;
+  await queueForMailbox(layout, account, deliveryFor, { servers: recall.servers, node, nowMs: meta.atMs });
   return 'asked';
 }
 

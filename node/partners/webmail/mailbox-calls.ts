@@ -69,11 +69,9 @@ export function mailboxCalls(
     },
     async setNew({ name, is }) {
       const item = await store.item(mailbox, name);
-      if (item)
-        await store.mergeItem(mailbox, {
-          ...item,
-          newAgain: { is, atMs: timestampAfter(item.newAgain?.atMs) },
-        });
+      if (!item) return;
+      const newAgain = { is, atMs: timestampAfter(item.newAgain?.atMs) };
+      await store.mergeItem(mailbox, { ...item, newAgain });
     },
     async choose({ lock }) {
       const atMs = timestampAfter((await store.mailbox(mailbox))?.chosen?.atMs);

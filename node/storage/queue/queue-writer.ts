@@ -77,12 +77,10 @@ export function queueWriter(layout: Layout): QueueWriter {
   async function stageCopies(copies: readonly QueueCopy[]): Promise<StagedFile[]> {
     const written: StagedFile[] = [];
     for (let first = 0; first < copies.length; first += CONCURRENT_WRITES_MAX) {
-      const results = await Promise.allSettled(
-        copies.slice(first, first + CONCURRENT_WRITES_MAX).map(stageCopy),
-      );
-      written.push(
-        ...results.flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : [])),
-      );
+      const batch = copies.slice(first, first + CONCURRENT_WRITES_MAX);
+      const results = await Promise.allSettled(batch.map(stageCopy));
+      for (const result of results)
+        if (result.status === 'fulfilled' && result.value) written.push(result.value);
       const failed = results.find((result) => result.status === 'rejected');
       if (!failed) continue;
       for (const staged of written) rmSync(staged.path, { force: true });

@@ -7,7 +7,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { authoritiesIn, issuerAmong, nameOfAuthority } from '#node/cluster/peer/link/trusted-authorities.ts';
+import { authoritiesIn, issuerAmong, nameOfAuthority } from '#node/cluster/peer/link/peer-identity.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -31,9 +31,8 @@ export function saveFormerCertificate(cluster: string, issuer: X509Certificate):
 /** The certificate and its CA in PEM, keyed by the TLS server name that selects them. */
 export function formerCertificates({ cluster }: Pick<Layout, 'cluster'>): ReadonlyMap<string, string> {
   const folder = folderOf(cluster);
-  const trusted = authoritiesIn(readTextIfExists(authorityFile(cluster, 'gateway')) ?? '').map(
-    nameOfAuthority,
-  );
+  const trustedPem = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
+  const trusted = authoritiesIn(trustedPem).map(nameOfAuthority);
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(EXTENSION)) : [];
   const former = names
     .map((name) => name.slice(0, -EXTENSION.length))

@@ -58,17 +58,14 @@ export async function makeAuthorities(
   };
 }
 
+interface Profile {
+  readonly authority: NodeAuthorityName;
+  commonName(node: string): string | null;
+  readonly usages: readonly ('server' | 'client')[];
+}
+
 /** For each certificate: its CA, the name by which etcd identifies its holder, and its key usages. */
-const PROFILES: Readonly<
-  Record<
-    NodeCertificate,
-    {
-      readonly authority: NodeAuthorityName;
-      commonName(node: string): string | null;
-      readonly usages: readonly ('server' | 'client')[];
-    }
-  >
-> = {
+const PROFILES: Readonly<Record<NodeCertificate, Profile>> = {
   gateway: { authority: 'gateway', commonName: () => null, usages: ['server', 'client'] },
   // The etcd server also uses its certificate as a client, to connect to itself.
   'etcd-server': { authority: 'client', commonName: () => null, usages: ['server', 'client'] },

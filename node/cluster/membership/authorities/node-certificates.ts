@@ -13,8 +13,8 @@ import {
   NODE_CERTIFICATES,
   type NodeCertificate,
 } from '#node/cluster/membership/certificate-names.ts';
+import { issuerAmong } from '#node/cluster/peer/link/peer-identity.ts';
 import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
-import { issuerAmong } from '#node/cluster/peer/link/trusted-authorities.ts';
 import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -97,11 +97,7 @@ export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
   const ca = readRequired(authorityFile(cluster, 'gateway'));
   const own = readRequired(certificateFile(cluster, 'gateway'));
   const issuer = issuerAmong(ca, new X509Certificate(own));
-  return {
-    cert: own + (issuer?.toString() ?? ''),
-    key: readRequired(keyFile(cluster, 'gateway')),
-    ca,
-  };
+  return { cert: own + (issuer?.toString() ?? ''), key: readRequired(keyFile(cluster, 'gateway')), ca };
 }
 
 /** TLS material for connecting to etcd, as this gateway or as its administrator. */

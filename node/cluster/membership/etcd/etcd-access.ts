@@ -30,11 +30,7 @@ export function quorumAccess(
   endpoints: readonly string[],
   as: 'etcd-client' | 'etcd-root' = 'etcd-client',
 ): EtcdQuorum {
-  return new EtcdQuorum({
-    endpoints,
-    credentials: credentialsOf(layout, as),
-    prefix: etcdPrefix(clusterId),
-  });
+  return new EtcdQuorum({ endpoints, credentials: credentialsOf(layout, as), prefix: etcdPrefix(clusterId) });
 }
 
 /** Connects as this gateway to the managed or external etcd. Throws ClusterError if the settings do not match. */

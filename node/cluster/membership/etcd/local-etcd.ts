@@ -110,21 +110,17 @@ export async function etcdReady(
   waitMs = READY_MS,
 ): Promise<void> {
   const endMs = performance.now() + waitMs;
+  const logFile = join(folder, 'etcd.log');
   for (;;) {
     try {
       if ((await administration.status(address)).leader !== 0n) return;
     } catch {
       // Not ready yet.
     }
-    if (runningEtcd(folder) === null) {
-      throw new ClusterError('engine-failed', `etcd has ended; see ${join(folder, 'etcd.log')}`);
-    }
-    if (performance.now() > endMs) {
-      throw new ClusterError(
-        'engine-failed',
-        `etcd does not answer on ${address}; see ${join(folder, 'etcd.log')}`,
-      );
-    }
+    if (runningEtcd(folder) === null)
+      throw new ClusterError('engine-failed', `etcd has ended; see ${logFile}`);
+    if (performance.now() > endMs)
+      throw new ClusterError('engine-failed', `etcd does not answer on ${address}; see ${logFile}`);
     await wait(POLL_MS);
   }
 }

@@ -22,9 +22,10 @@ import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import {
   decodeCertificates,
   encodeCertificates,
+  JOINER_CERTIFICATES,
   joinResponseSchema,
+  type ReadmitRequest,
 } from '#node/cluster/membership/join-protocol.ts';
-import { READMISSION_CERTIFICATES, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -52,11 +53,10 @@ export async function adoptGeneration(
   { layout, client, head, file }: AdoptPorts,
   { generation, known }: NewerGeneration,
 ): Promise<ClusterFile | 'removed' | null> {
+  const publicKeys = encodeCertificates(ensureNodeKeys(layout.cluster, JOINER_CERTIFICATES));
   const request: ReadmitRequest = {
     v: 1,
-    publicKeys: encodeCertificates(
-      ensureNodeKeys(layout.cluster, READMISSION_CERTIFICATES),
-    ) as ReadmitRequest['publicKeys'],
+    publicKeys: publicKeys as ReadmitRequest['publicKeys'],
     head: { position: String(head.position), hash: Buffer.from(head.hash).toString('hex') },
   };
   const body = Buffer.from(JSON.stringify(request));

@@ -86,7 +86,7 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   ports.pointOfNoReturn();
   const newCas = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
   const old = { ...ports, authorities: newCas, uncommitted };
-  const unread = isExternal ? null : await retireOldEtcd(old, generation);
+  const unread = isExternal ? undefined : await retireOldEtcd(old, generation);
   // Recompute, because the imported events may have changed the membership.
   const survivors = survivorsOf(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
@@ -100,10 +100,7 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
     return { ...member, role: member.node === file.node && !isExternal ? 'voter' : 'gateway' };
   });
   const pending = { from: String(head.position), atMs: Date.now(), authorities };
-  const next: ClusterFile = {
-    ...{ ...file, generation, forming: false, members, pending },
-    unread: unread ?? undefined,
-  };
+  const next: ClusterFile = { ...file, generation, forming: false, members, pending, unread };
   writeClusterFile(layout, next);
   ports.log.warn({ generation, from: pending.from, dead }, 'a new generation has begun on this gateway');
   return next;
@@ -143,7 +140,7 @@ async function beginManaged(ports: GenerationPorts, etcd: NewEtcd): Promise<void
 async function retireOldEtcd(
   ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'uncommitted'>,
   generation: number,
-): Promise<ClusterFile['unread'] | null> {
+): Promise<ClusterFile['unread']> {
   const { layout, file, notify } = ports;
   // Include the new generation: an interrupted attempt may have started an etcd with CAs that nobody knows.
   for (const old of [file.generation, generation]) {
@@ -152,10 +149,10 @@ async function retireOldEtcd(
   }
   const voted = file.members.some(({ node, role }) => node === file.node && role === 'voter');
   const folder = voted ? archivedEtcdFolder(layout, file.generation) : null;
-  if (folder === null) return null;
+  if (folder === null) return undefined;
   notify('a new generation: reading the old etcd data of this gateway');
   const reason = await importFromOldEtcd(ports, folder);
-  return reason === '' ? null : { folder, reason };
+  return reason === '' ? undefined : { folder, reason };
 }
 
 /** Uses new keys and leaves those of the previous generation untouched. */
@@ -255,10 +252,8 @@ async function longestHead(ports: GenerationPorts, others: readonly string[]): P
       const found = await verifiedHead(ports, own, node);
       if (found.position > longest.position) longest = found;
     } catch (error) {
-      ports.log.warn(
-        { node, error: (error as Error).message },
-        'cannot fetch the log of a gateway for the new generation',
-      );
+      const fields = { node, error: (error as Error).message };
+      ports.log.warn(fields, 'cannot fetch the log of a gateway for the new generation');
     }
   }
   return longest;

@@ -13,12 +13,11 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const schema = z.record(z.string(), z.object({ epoch: z.number().int().positive(), owner: z.string() }));
-type SavedClaims = z.infer<typeof schema>;
 
 const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
 
 /** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
-function readSavedClaims(layout: Pick<Layout, 'cluster'>): SavedClaims {
+function readSavedClaims(layout: Pick<Layout, 'cluster'>): Record<string, SpoolClaim> {
   return readSaved(pathOf(layout), schema) ?? {};
 }
 

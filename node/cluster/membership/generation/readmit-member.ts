@@ -15,9 +15,13 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { type ClusterFile, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { decodeCertificates, encodeCertificates } from '#node/cluster/membership/join-protocol.ts';
+import {
+  decodeCertificates,
+  encodeCertificates,
+  type Readmission,
+  type ReadmitRequest,
+} from '#node/cluster/membership/join-protocol.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
-import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
 export interface ReadmitPorts {
@@ -47,13 +51,8 @@ export async function readmitMember(
     if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), node);
     const hosts = hostsOfMember(node, member);
     const { generation, authorities, members } = cluster;
-    const issued = await issueCertificates(
-      keys,
-      authorities,
-      hosts,
-      decodeCertificates(publicKeys),
-      ports.nowMs(),
-    );
+    const memberKeys = decodeCertificates(publicKeys);
+    const issued = await issueCertificates(keys, authorities, hosts, memberKeys, ports.nowMs());
     return {
       kind: 'admitted',
       onChain: await isOnChain(ports.log, head),

@@ -35,6 +35,7 @@ import { queryGeneration } from '#node/cluster/membership/generation/newer-gener
 import {
   decodeCertificates,
   encodeCertificates,
+  JOINER_CERTIFICATES,
   type JoinRequest,
   type JoinResponse,
 } from '#node/cluster/membership/join-protocol.ts';
@@ -54,8 +55,6 @@ import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type JoinToken, readToken } from './join-token.ts';
 import { joiningFolder, type PendingJoin, pendingJoinFile, readPendingJoin } from './pending-join.ts';
 import { requestJoin } from './request-join.ts';
-
-const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
 export interface Joined {
   readonly node: string;

@@ -43,8 +43,6 @@ const recordSchema = z.strictObject({
 });
 type TokenRecord = z.infer<typeof recordSchema>;
 
-export type TokenRefusal = 'wrong-token' | 'expired-token' | 'used-token';
-
 export interface TokenRequest {
   readonly role: GatewayRole | 'auto';
   readonly by: string;
@@ -62,15 +60,8 @@ export async function issueToken(
   const id = randomBytes(ID_BYTES).toString('hex');
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
   const expiresAtMs = atMs + TOKEN_MS;
-  const record: TokenRecord = {
-    v: 1,
-    secretSha256: hashOf(secret),
-    role,
-    expiresAtMs,
-    by,
-    reason,
-    usedBy: null,
-  };
+  const secretSha256 = hashOf(secret);
+  const record: TokenRecord = { v: 1, secretSha256, role, expiresAtMs, by, reason, usedBy: null };
   const key = KEY_PREFIX + id;
   await quorum.txn({
     compare: [{ key, modRevision: 0n }],
@@ -79,19 +70,14 @@ export async function issueToken(
   return { text: `SG1.${caSha256}.${id}.${secret}`, expiresAtMs };
 }
 
-export interface Claimant {
-  readonly node: string;
-  readonly publicKey: string;
-}
-
 /** Consumes the token for this gateway. Rejects with QuorumError. */
 export async function claimToken(
   quorum: Pick<KeyValueQuorum, 'txn' | 'range'>,
   token: Pick<JoinToken, 'id' | 'secret'>,
-  { node, publicKey }: Claimant,
+  { node, publicKey }: NonNullable<TokenRecord['usedBy']>,
   atMs: number,
 ): Promise<
-  { readonly token: Pick<TokenRecord, 'role' | 'by' | 'reason'> } | { readonly refusal: TokenRefusal }
+  { readonly token: TokenRecord } | { readonly refusal: 'wrong-token' | 'expired-token' | 'used-token' }
 > {
   const key = KEY_PREFIX + token.id;
   for (;;) {

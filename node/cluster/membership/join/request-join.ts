@@ -63,11 +63,8 @@ async function sendOnce(
   session.on('error', () => {}); // `exchange` reports the error.
   try {
     const body = Buffer.from(JSON.stringify(request));
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': '/join',
-      'content-type': 'application/json',
-    });
+    const headers = { ':method': 'POST', ':path': '/join', 'content-type': 'application/json' };
+    const stream = session.request(headers);
     const { status, body: response } = await exchange(stream, { body, timeoutMs: JOIN_MS });
     const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
     if (status === 200) return joinResponseSchema.parse(parsed);
@@ -110,12 +107,8 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
         (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
       );
       if (!pinnedCa) {
-        fail(
-          new ClusterError(
-            'foreign-authority',
-            `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.`,
-          ),
-        );
+        const message = `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.`;
+        fail(new ClusterError('foreign-authority', message));
         return;
       }
       socket.destroy();

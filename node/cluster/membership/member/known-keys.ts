@@ -1,5 +1,5 @@
 /** Replaces the cluster keys that a removed gateway knows. One gateway generates the new keys, and the others load them. */
-import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
+import { CLUSTER_STREAM, clusterDecider, type FormedCluster } from '#domain/cluster/cluster.ts';
 import { KEY_STORE_STREAM, keyStoreDecider, secretsVersion } from '#domain/cluster/master-key-store.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
@@ -17,8 +17,6 @@ export interface KeyRotationPorts {
   file(): ClusterFile;
   leads(job: string): Promise<boolean>;
 }
-
-type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 
 export class ClusterKeyRotation {
   readonly #ports: KeyRotationPorts;

@@ -34,6 +34,7 @@ export interface MemberAdministrationPorts extends DetailsPorts {
 
 export function memberAdministration(ports: MemberAdministrationPorts): ClusterAdministration {
   const { quorum, gateways, reconciler } = ports;
+  const currentPorts = () => ({ ...ports, administration: reconciler.administration(), nowMs: Date.now });
   return {
     async form() {
       throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
@@ -52,18 +53,9 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
         throw new ClusterError('no-quorum', `The cluster can make no changes now: ${error.message}`);
       });
     },
-    admit: (request) =>
-      admitMember(
-        { ...ports, administration: reconciler.administration(), file: ports.file(), nowMs: Date.now },
-        request,
-      ),
+    admit: (request) => admitMember({ ...currentPorts(), file: ports.file() }, request),
     remove: (request, meta) => removeMember(ports, request, meta),
-    readmit: (node, request) =>
-      readmitMember(
-        { ...ports, administration: reconciler.administration(), nowMs: Date.now },
-        node,
-        request,
-      ),
+    readmit: (node, request) => readmitMember(currentPorts(), node, request),
     recover: (request, meta) => requestGeneration(ports, request, meta),
     details: () => memberDetails(ports),
   };

@@ -200,25 +200,22 @@ export class MemberCluster implements ClusterPort {
   }
 
   async #pollUntilCurrent(): Promise<void> {
+    const { quorum, node } = this.#options;
     while (this.#pollAgain && !this.#closed) {
       this.#pollAgain = false;
       this.#followChanges();
       const lease = this.#lease.id;
       try {
         const success = RANGES.map((key) => ({ type: 'range' as const, key, end: prefixEnd(key) }));
-        const { results } = await this.#options.quorum.txn(
-          { compare: [], success },
-          { timeoutMs: POLL_TIMEOUT_MS },
-        );
+        const { results } = await quorum.txn({ compare: [], success }, { timeoutMs: POLL_TIMEOUT_MS });
         const values = results.flatMap((result) => (result.type === 'range' ? result.values : []));
         this.#quorumValues = new Map(values.map((value) => [value.key, value]));
         const isNew = lease !== this.#leaseAtLastPoll;
         this.#leaseAtLastPoll = lease;
         if (isNew) this.changed();
-        const own = this.#options.node;
-        const isKnown = this.#quorumValues.has(NODE + own) && this.#quorumValues.has(SPOOL + own);
+        const isKnown = this.#quorumValues.has(NODE + node) && this.#quorumValues.has(SPOOL + node);
         if (!this.#isRegistered || !isKnown) await this.#register();
-        await updateDuplicateMarker(this.#options.quorum, this.#lease, own, this.#quorumValues);
+        await updateDuplicateMarker(quorum, this.#lease, node, this.#quorumValues);
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
       }
@@ -250,14 +247,10 @@ export class MemberCluster implements ClusterPort {
     const spoolAt = (gateway: string): SpoolClaim =>
       spoolOf(this.#quorumValues.get(SPOOL + gateway)) ?? { epoch: 1, owner: gateway };
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
+    const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE + gateway);
     const former = removed.map((gateway) => {
       const { epoch, owner } = spoolAt(gateway);
-      return {
-        node: gateway,
-        alive: this.#quorumValues.has(ALIVE + gateway),
-        spoolEpoch: epoch,
-        spoolOwner: owner,
-      };
+      return { node: gateway, alive: isAlive(gateway), spoolEpoch: epoch, spoolOwner: owner };
     });
     const members = gateways.members.map((member): ClusterMember => {
       const spool = spoolAt(member.node);
@@ -269,7 +262,7 @@ export class MemberCluster implements ClusterPort {
         role: member.role,
         site: member.site,
         peerAddress: member.peerAddress,
-        alive: this.#quorumValues.has(ALIVE + member.node),
+        alive: isAlive(member.node),
         spoolEpoch: spool.epoch,
         spoolOwner: spool.owner,
         ackedPosition: ackedOf(this.#quorumValues.get(ACK + member.node)),

@@ -80,13 +80,8 @@ async function etcdMembers(
       const known = (await listed).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
       const state = !known ? 'starting' : known.learner ? 'learner' : 'voter';
       const leader = status ? status.leader === status.memberId : false;
-      const member = {
-        node,
-        state,
-        version: status?.version ?? '',
-        leader,
-        answers: status !== null,
-      } as const;
+      const version = status?.version ?? '';
+      const member: EtcdMember = { node, state, version, leader, answers: status !== null };
       return { member, bytes: status?.dbBytes ?? 0 };
     }),
   );

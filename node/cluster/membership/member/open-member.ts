@@ -43,12 +43,13 @@ export async function openMember(
   archiveDivergedLog(layout, file);
   const client = peersOf(context);
   const { ring, head } = await loadKeyRing(layout.ledger, identity, file);
+  const openFenced = async (reason: string): Promise<OpenedLedger> =>
+    withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', reason]));
   const openRemoved = async (removed: string): Promise<OpenedLedger> => {
     writeClusterFile(layout, { ...file, removed });
-    return withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', removed]));
+    return openFenced(removed);
   };
-  if (file.removed !== '')
-    return withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', file.removed]));
+  if (file.removed !== '') return openFenced(file.removed);
   if (file.recovering && file.generation < file.recovering.generation) {
     return openRecovering(context, identity, file, { ring, client, reopen });
   }

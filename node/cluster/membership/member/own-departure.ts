@@ -27,8 +27,6 @@ export interface OwnDeparturePorts {
   nowMs(): number;
 }
 
-type CommandExecution = Execution<unknown, Cluster, string>;
-
 export class OwnDeparture {
   readonly #ports: OwnDeparturePorts;
   /** The departure that the following fields refer to. */
@@ -77,7 +75,7 @@ export class OwnDeparture {
     this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 
-  async #execute(command: (at: number) => ClusterCommand): Promise<CommandExecution> {
+  async #execute(command: (at: number) => ClusterCommand): Promise<Execution<unknown, Cluster, string>> {
     const { ledger, node } = this.#ports;
     const stored = await ledger.readStream(CLUSTER_STREAM);
     const reason = stored.findLast(({ kind }) => kind === 'DepartureBegun')?.reason ?? '';

@@ -10,7 +10,7 @@ import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { KeyRing } from '#consensus/signing.ts';
-import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
+import type { ClusterMemberState, FormedCluster } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
@@ -49,8 +49,6 @@ export interface ReconcilerPorts extends RenewalPorts, KeyRotationPorts, EtcdMem
   /** Called when the certificates have changed and new connections must use them. */
   renewAccess(): void;
 }
-
-type FormedCluster = Extract<GatewaysProjection['cluster'], { status: 'formed' }>;
 
 export class Reconciler {
   readonly #ports: ReconcilerPorts;
@@ -126,7 +124,8 @@ export class Reconciler {
     if (cluster.status !== 'formed') return;
     try {
       await this.#reconcileOwnMember(cluster);
-      await this.#reconcileOtherMembers(cluster);
+      const administration = this.administration();
+      if (administration) await this.#members.reconcile(administration, cluster);
       await this.#keyRotation.reconcile(cluster);
       await this.#trim(cluster);
       await this.#renewAuthorities(cluster);
@@ -239,11 +238,6 @@ export class Reconciler {
     } finally {
       access.close();
     }
-  }
-
-  async #reconcileOtherMembers(cluster: FormedCluster): Promise<void> {
-    const administration = this.administration();
-    if (administration) await this.#members.reconcile(administration, cluster);
   }
 
   async #renewAuthorities(cluster: FormedCluster): Promise<void> {

@@ -7,6 +7,7 @@
  * its trusted CAs only at startup. Voters restart it one at a time, in log order, each once the previous one has
  * recorded the step and all members respond. A witness records nothing, so its etcd is probed instead.
  */
+import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import {
   type AuthorityRenewal,
@@ -16,9 +17,9 @@ import {
 } from '#domain/cluster/authority-renewal.ts';
 import {
   CLUSTER_STREAM,
-  type Cluster,
   type ClusterMemberState,
   clusterDecider,
+  type FormedCluster,
 } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -55,7 +56,6 @@ export interface RenewalPorts extends EtcdLocation {
   leads(job: string): Promise<boolean>;
 }
 
-type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 type Renewing = FormedCluster & { readonly renewal: AuthorityRenewal };
 
 export class AuthorityRenewalJob {
@@ -204,10 +204,7 @@ async function firstUnresponsive(
   return null;
 }
 
-async function acceptsCredentials(
-  address: string,
-  credentials: ReturnType<typeof credentialsOf>,
-): Promise<boolean> {
+async function acceptsCredentials(address: string, credentials: ClientCredentials): Promise<boolean> {
   const access = new EtcdAdministration({ endpoints: [address], credentials });
   try {
     await access.status(address);

@@ -74,12 +74,12 @@ export class ReplacementJob {
   }
 
   #isGone({ members }: ObservedCluster, { node }: Replacement): boolean {
-    const isUnresponsive = members.some((member) => member.node === node && member.alive === false);
-    if (isUnresponsive) this.#unresponsiveSinceMs ??= this.#ports.nowMs();
-    else this.#unresponsiveSinceMs = null;
-    return (
-      this.#unresponsiveSinceMs !== null && this.#ports.nowMs() - this.#unresponsiveSinceMs > UNRESPONSIVE_MS
-    );
+    if (!members.some((member) => member.node === node && member.alive === false)) {
+      this.#unresponsiveSinceMs = null;
+      return false;
+    }
+    this.#unresponsiveSinceMs ??= this.#ports.nowMs();
+    return this.#ports.nowMs() - this.#unresponsiveSinceMs > UNRESPONSIVE_MS;
   }
 
   #next(

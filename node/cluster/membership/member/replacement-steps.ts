@@ -121,12 +121,8 @@ function afterRemoval(
   const isNewWitness = isWitness(started) && hasWitness;
   const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : EXISTING_GATEWAY;
   const pendingStage = votingStage(cluster, started.voters);
-  return {
-    steps,
-    spare: '',
-    at: pendingStage ? steps.length - 1 : steps.length,
-    now: pendingStage ?? { stage: 'done' },
-  };
+  if (pendingStage) return { steps, spare: '', at: steps.length - 1, now: pendingStage };
+  return { steps, spare: '', at: steps.length, now: { stage: 'done' } };
 }
 
 /** Returns null once the new member has caught up. */

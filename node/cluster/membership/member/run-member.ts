@@ -191,19 +191,11 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   async function recordGeneration(): Promise<void> {
     const { pending, recovering, generation, node: survivor } = file;
     if (!pending || !recovering) return;
-    const { from, authorities, atMs } = pending;
+    const { from, authorities, atMs: at } = pending;
     const { dead, actor, reason } = recovering;
     await waitForPosition(log, BigInt(from), logger, stop.signal);
-    const command = {
-      type: 'StartGeneration',
-      generation,
-      from,
-      survivor,
-      dead,
-      authorities,
-      at: atMs,
-    } as const;
-    const meta = { requestId: `generation|${generation}`, actor, reason, atMs };
+    const command = { type: 'StartGeneration', generation, from, survivor, dead, authorities, at } as const;
+    const meta = { requestId: `generation|${generation}`, actor, reason, atMs: at };
     const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     if (done.kind === 'refused') throw new Error(done.refusal);
     save({ ...file, pending: null, recovering: null });
@@ -245,13 +237,8 @@ function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const endpoints = etcdEndpoints({ node: file.node, members: members.map(knownMemberOf) });
   const standby = members.find((member) => member.role === 'standby')?.node ?? null;
   const awaitedStandby = mode === 'voter' ? standby : null;
-  return {
-    role,
-    mode,
-    endpoints,
-    standby: awaitedStandby,
-    key: [role, awaitedStandby, ...endpoints].join(' '),
-  };
+  const key = [role, awaitedStandby, ...endpoints].join(' ');
+  return { role, mode, endpoints, standby: awaitedStandby, key };
 }
 
 /** Whether the log's member list is current. During admission, and while a generation starts or is adopted, only the file's is. */
@@ -323,12 +310,8 @@ async function publishOwnAddress(
   const { site, peerAddress } = ownAddresses(settings);
   if (!recorded || (recorded.site === site && recorded.peerAddress === peerAddress)) return false;
   const { node, etcdClient, etcdPeer } = recorded;
-  const meta = {
-    requestId: randomUUID(),
-    actor: `node/${node}`,
-    reason: 'its settings name another address',
-    atMs: nowMs,
-  };
+  const reason = 'its settings name another address';
+  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: nowMs };
   const addresses = { site, peerAddress, etcdClient, etcdPeer };
   const command = { type: 'ChangeAddresses', node, ...addresses, at: nowMs } as const;
   const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);

@@ -21,7 +21,6 @@ export interface ObservedMember extends Pick<ClusterMember, 'node' | 'name' | 'r
   readonly engine: Omit<EtcdMember, 'node'> | null;
 }
 
-/** The observed state of the cluster. */
 export interface ObservedCluster {
   readonly mode: 'single' | 'voter' | 'client';
   readonly members: readonly ObservedMember[];
@@ -42,11 +41,10 @@ export function observedCluster(
 }
 
 /** `position` is the last event that the member reports as stored. */
-export function observedMembers({
-  view,
-  log,
-  engine,
-}: ClusterFacts): (ObservedMember & { readonly position: bigint | null })[] {
+export function observedMembers(
+  facts: ClusterFacts,
+): (ObservedMember & { readonly position: bigint | null })[] {
+  const { view, log, engine } = facts;
   const isCutOff = log.obstacle === 'no-quorum' || log.obstacle === 'fenced';
   const positionOf = ({ node, ackedPosition }: ClusterMember): bigint | null =>
     node === view.self ? log.localHead : ackedPosition;

@@ -12,9 +12,8 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { PeerCertificate } from 'node:tls';
 import { bracketed } from '#node/platform/config/bracketed.ts';
-import { nodeOf } from './peer-identity.ts';
+import { authoritiesIn, nameOfAuthority, nodeOf } from './peer-identity.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
-import { authoritiesIn, nameOfAuthority } from './trusted-authorities.ts';
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
 
@@ -81,11 +80,7 @@ export function peerClient(options: PeerClientOptions): PeerClient {
     async request(node, request) {
       const session = sessionTo(node);
       const { ':path': _, ...headers } = request.headers ?? {};
-      const stream = session.request({
-        ...headers,
-        ':method': request.method,
-        ':path': request.path,
-      });
+      const stream = session.request({ ...headers, ':method': request.method, ':path': request.path });
       return exchange(stream, request);
     },
     redial() {

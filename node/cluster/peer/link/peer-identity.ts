@@ -1,10 +1,30 @@
 /**
- * A gateway certificate identifies its node by exactly one URI `urn:sealgate:node:<node>` among its subject alternative
- * names, never by the common name. Both ends of a connection between gateways use this.
+ * How gateways identify each other. A gateway certificate identifies its node by exactly one URI
+ * `urn:sealgate:node:<node>` among its subject alternative names, never by the common name.
+ *
+ * The trusted CAs come from a PEM file: one, or two during a renewal. A client puts a name derived from the CA it trusts
+ * in SNI (RFC 6066 §3) instead of a host name, so that a gateway that was offline gets a certificate it can verify.
  */
-import type { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 
 const PREFIX = 'urn:sealgate:node:';
+const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
+const LABEL_DIGITS = 32; // A DNS label has at most 63 characters, and 128 bits are enough to tell a few CAs apart.
+
+/** Oldest first. */
+export function authoritiesIn(pem: string): X509Certificate[] {
+  return (pem.match(BLOCK) ?? []).map((block) => new X509Certificate(block));
+}
+
+/** The CA that issued the certificate; null if it is not among the trusted ones. */
+export function issuerAmong(pem: string, certificate: X509Certificate): X509Certificate | null {
+  const issued = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
+  return authoritiesIn(pem).find(issued) ?? null;
+}
+
+export function nameOfAuthority({ raw }: X509Certificate): string {
+  return `${createHash('sha256').update(raw).digest('hex').slice(0, LABEL_DIGITS)}.ca.invalid`;
+}
 
 export const nodeUri = (node: string): string => `${PREFIX}${node}`;
 

@@ -16,9 +16,8 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { nodeOf } from './peer-identity.ts';
+import { issuerAmong, nodeOf } from './peer-identity.ts';
 import type { PeerReply, PeerRoute } from './peer-route.ts';
-import { issuerAmong } from './trusted-authorities.ts';
 
 /** Node's default of 10 MB kills large parallel PUTs with ENHANCE_YOUR_CALM. */
 export const SESSION_MEMORY_MB = 512;
@@ -57,10 +56,8 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
     ...currentTls,
     SNICallback(servername, done) {
       const cert = options.former().get(servername);
-      done(
-        null,
-        cert === undefined ? undefined : createSecureContext({ ...currentTls, cert, minVersion: 'TLSv1.3' }),
-      );
+      if (cert === undefined) done(null, undefined);
+      else done(null, createSecureContext({ ...currentTls, cert, minVersion: 'TLSv1.3' }));
     },
     requestCert: true,
     rejectUnauthorized: false, // Joining gateways have no certificate yet. All but the open routes check `authorized`.

@@ -83,15 +83,13 @@ function readExtensible(element: BerElement): Filter {
   const type = children.optionalContext(2);
   const value = children.optionalContext(3);
   if (type === null || value === null) return { kind: 'never' };
-  return {
-    kind: 'equal',
-    attribute: attributeName(decodeUtf8(type.octets())),
-    value: decodeUtf8(value.octets()),
-  };
+  const attribute = attributeName(decodeUtf8(type.octets()));
+  return { kind: 'equal', attribute, value: decodeUtf8(value.octets()) };
 }
 
 /** Text is compared case-insensitively, as all these attributes require (RFC 4519, RFC 4524). */
 export function matches(filter: Filter, values: Values): boolean {
+  const textsOf = (attribute: string) => values(attribute).filter((value) => typeof value === 'string');
   switch (filter.kind) {
     case 'and':
       return filter.parts.every((part) => matches(part, values));
@@ -103,14 +101,10 @@ export function matches(filter: Filter, values: Values): boolean {
       return values(filter.attribute).length > 0;
     case 'equal': {
       const assertedValue = filter.value.toLowerCase();
-      return values(filter.attribute).some(
-        (value) => typeof value === 'string' && value.toLowerCase() === assertedValue,
-      );
+      return textsOf(filter.attribute).some((value) => value.toLowerCase() === assertedValue);
     }
     case 'like':
-      return values(filter.attribute).some(
-        (value) => typeof value === 'string' && isLike(value, filter.pieces),
-      );
+      return textsOf(filter.attribute).some((value) => isLike(value, filter.pieces));
     case 'never':
       return false;
   }

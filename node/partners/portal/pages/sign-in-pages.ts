@@ -58,11 +58,8 @@ const signInErrorText = ({ language }: PageContext, problem: SignInError, wrongT
 export function invitationPage(pageContext: PageContext, sender: string, form: PasswordForm): string {
   const t = portalTexts(pageContext.language);
   const lead = t('inviteLead', { sender });
-  return choosePasswordPage(
-    pageContext,
-    { title: t('common.choosePasswordTitle'), lead, button: t('common.choosePassword') },
-    form,
-  );
+  const labels = { title: t('common.choosePasswordTitle'), lead, button: t('common.choosePassword') };
+  return choosePasswordPage(pageContext, labels, form);
 }
 
 export type Outcome =

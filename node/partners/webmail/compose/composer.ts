@@ -13,7 +13,7 @@ export interface Composer {
   readonly taken: Set<string>;
 }
 
-export interface ComposerConfig {
+interface ComposerConfig {
   /** The sealed files of the mailbox. */
   readonly folder: string;
   /** The folder from which the server collects uploads. */

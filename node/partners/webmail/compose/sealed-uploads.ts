@@ -41,10 +41,8 @@ export async function sealedUploads(
     for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     return SpoolWriter.open({ incoming, ready, spare, publicKey: () => key, freeBytesMin: 0, onBroken });
   };
-  const [gatewaySpool, mailboxSpool] = [
-    await spoolOf('post', keys.gateways),
-    await spoolOf('own', keys.mailbox),
-  ];
+  const gatewaySpool = await spoolOf('post', keys.gateways);
+  const mailboxSpool = await spoolOf('own', keys.mailbox);
   return {
     mail(upload, submissionHeader, mailboxHeader) {
       const both = [

@@ -67,11 +67,8 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
       const atMs = Date.now();
       const expiresAtMs = atMs + keepDays * DAY_MS;
       try {
-        await store.putItem(
-          mailbox,
-          { name, version, atMs, expiresAtMs },
-          createReadStream(path, { highWaterMark: READ_BYTES }),
-        );
+        const content = createReadStream(path, { highWaterMark: READ_BYTES });
+        await store.putItem(mailbox, { name, version, atMs, expiresAtMs }, content);
       } finally {
         rmSync(path, { force: true });
       }
@@ -86,10 +83,8 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
         const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
         if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
         await serialise(mailbox, async () => {
-          const [toGateways, toMailbox] = [
-            claimFile(sealedFileAt(folder, 'post', upload)),
-            claimFile(sealedFileAt(folder, 'own', upload)),
-          ];
+          const toGateways = claimFile(sealedFileAt(folder, 'post', upload));
+          const toMailbox = claimFile(sealedFileAt(folder, 'own', upload));
           if ((await store.item(mailbox, `s.${id}`)) !== null) {
             for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
             return;

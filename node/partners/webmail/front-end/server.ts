@@ -164,11 +164,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     });
     if (opened === null)
       return showSignIn(request, reply, form, 403, { kind: fields.has('invited') ? 'linkUsed' : 'wrong' });
-    const browser = setBrowser(
-      reply,
-      randomBytes(32).toString('base64url'),
-      MAILBOX_NAME.test(address) ? address : '',
-    );
+    const pdfMailbox = MAILBOX_NAME.test(address) ? address : '';
+    const browser = setBrowser(reply, randomBytes(32).toString('base64url'), pdfMailbox);
     await parent.call('entered', { id: sessionStart.id, browser, before: browserOf(request) });
     return reply.redirect(`./${opened.isComplete ? form.next : 'second'}`, 303);
   }
@@ -180,15 +177,11 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     if (isCrossSiteNavigation(request))
       return sendPage(reply, 200, redirectPage(await pageContextOf(request, null), next));
     const hasStaleCookie = browserOf(request) !== '';
-    return showSignIn(
-      request,
-      reply,
-      { address: mailboxOfPdf(request), next },
-      // On 401 the script tells the author what to do, and keeps the text and files
-      // (node/partners/page-kit/assets/portal.js).
-      hasStaleCookie || request.method === 'POST' ? 401 : 200,
-      hasStaleCookie ? { kind: 'ended' } : null,
-    );
+    // On 401 the script tells the author what to do, and keeps the text and files
+    // (node/partners/page-kit/assets/portal.js).
+    const status = hasStaleCookie || request.method === 'POST' ? 401 : 200;
+    const form = { address: mailboxOfPdf(request), next };
+    return showSignIn(request, reply, form, status, hasStaleCookie ? { kind: 'ended' } : null);
   }
 
   app.register(async (forms) => {
@@ -229,10 +222,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       setLanguage(reply, language);
       const session = await sessionOf(request);
       if (session) await parent.call('language', { id: session.id, language });
-      return reply.redirect(
-        `./${[NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH].some((form) => form.test(returnPath)) ? returnPath : ''}`,
-        303,
-      );
+      const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH].some((form) => form.test(returnPath));
+      return reply.redirect(`./${isOwnPath ? returnPath : ''}`, 303);
     });
   });
 

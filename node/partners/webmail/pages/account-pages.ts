@@ -87,11 +87,8 @@ export function passwordField({ language }: PageContext, id = 'password', name =
 
 export function deletedPage(pageContext: PageContext): string {
   const t = webmailTexts(pageContext.language);
-  return page(
-    { ...pageContext, returnPath: null },
-    t('account.deletedTitle'),
-    html`<p>${t('account.deletedText')}</p>`,
-  );
+  const content = html`<p>${t('account.deletedText')}</p>`;
+  return page({ ...pageContext, returnPath: null }, t('account.deletedTitle'), content);
 }
 
 /** The form for changing the password, voluntarily or after the first sign-in. */

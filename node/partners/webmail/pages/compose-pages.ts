@@ -52,12 +52,8 @@ export function composePage(
   const t = webmailTexts(pageContext.language);
   const title = t(`compose.${TITLES[form.kind]}`);
   const hasNoRecipients = people.length === 0 && form.to.length === 0;
-  if (hasNoRecipients)
-    return page(
-      pageContext,
-      title,
-      html`<p>${t('compose.noContacts')}</p>${accountNav(pageContext, rest.sessionToken)}`,
-    );
+  const nav = accountNav(pageContext, rest.sessionToken);
+  if (hasNoRecipients) return page(pageContext, title, html`<p>${t('compose.noContacts')}</p>${nav}`);
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
   const others = people.filter(({ address }) => !to.some((one) => isSameAddress(one, address)));
@@ -88,7 +84,7 @@ ${recipientPicker({ name: 'cc', legend: t('compose.cc'), people: others, chosen:
     html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p role="status">${notice}</p>`}
 ${composeForm(pageContext, rest.limits, props)}
 ${about === null ? null : originalHtml(pageContext, about)}
-${accountNav(pageContext, rest.sessionToken)}`,
+${nav}`,
   );
 }
 
@@ -167,15 +163,12 @@ export function draftsPage(
   formToken: string,
 ): string {
   const t = webmailTexts(pageContext.language);
-  const rows = drafts.map(
-    ({
-      place,
-      atMs,
-      form,
-    }) => html`<li><a href="./write?draft=${place.name}">${form.subject || t('mailbox.noSubject')}</a>
+  const rows = drafts.map(({ place, atMs, form }) => {
+    const subject = form.subject || t('mailbox.noSubject');
+    return html`<li><a href="./write?draft=${place.name}">${subject}</a>
 <p class="hint">${form.to.join(', ')} · ${timeOf(pageContext.language, atMs)}</p>
-<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${form.subject || t('mailbox.noSubject')}`}">${t('compose.deleteDraft')}</button></form></li>`,
-  );
+<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${subject}`}">${t('compose.deleteDraft')}</button></form></li>`;
+  });
   return page(
     pageContext,
     t('compose.drafts'),

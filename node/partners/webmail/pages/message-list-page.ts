@@ -31,12 +31,8 @@ export interface MessageList {
 export function messageListPage(pageContext: PageContext, list: MessageList): string {
   const t = webmailTexts(pageContext.language);
   const { box: folder, messages, search, isEmpty, formToken } = list;
-  const emptyText =
-    search === null
-      ? folder === 'inbox'
-        ? t('mailbox.empty')
-        : t('mailbox.nothingSent')
-      : t('mailbox.noResults');
+  const emptyFolderText = t(folder === 'inbox' ? 'mailbox.empty' : 'mailbox.nothingSent');
+  const emptyText = search === null ? emptyFolderText : t('mailbox.noResults');
   return page(
     pageContext,
     t(`mailbox.${folder}`),

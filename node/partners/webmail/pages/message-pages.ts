@@ -72,10 +72,8 @@ ${accountNav(pageContext, message.formToken, !message.ofPdf)}`,
 function filesHtml({ language }: PageContext, { name, files }: MessageView): Html {
   const t = webmailTexts(language);
   if (files.length === 0) return html``;
-  const size = formatSize(
-    files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-    language,
-  );
+  const totalBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const size = formatSize(totalBytes, language);
   const rows = files.map((file, number) => {
     const path = `./${name}/files/${number}`;
     const viewLink = isViewable(file)

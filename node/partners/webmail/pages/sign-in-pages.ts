@@ -18,9 +18,7 @@ export function signInPage(
   const t = webmailTexts(pageContext.language);
   const errorMessage = problem && signInErrorText(pageContext, problem);
   // Focus the password if the address is already filled in.
-  const [addressFocus, passwordFocus] = [address === '', address !== ''].map((is) =>
-    is ? new Html(' autofocus') : null,
-  );
+  const focus = new Html(' autofocus');
   return page(
     pageContext,
     t('account.signInTitle'),
@@ -29,9 +27,9 @@ export function signInPage(
 <form method="post" action="${pageContext.root}sign-in" class="stack">
 <input type="hidden" name="next" value="${next}">
 <label for="address">${t('account.address')}</label>
-<input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${addressFocus ?? null}>
+<input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${address === '' && focus}>
 <label for="password">${t('common.password')}</label>
-<input id="password" name="password" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required${passwordFocus ?? null}>
+<input id="password" name="password" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required${address !== '' && focus}>
 <p id="spelling" class="hint">${t('account.passwordHint')}</p>
 <button type="submit">${t('account.signInTitle')}</button>
 </form>`,
@@ -42,11 +40,8 @@ export function signInPage(
 export function redirectPage(pageContext: PageContext, path: string): string {
   const t = webmailTexts(pageContext.language);
   const target = `${pageContext.root}${path}?again`;
-  const markup = page(
-    pageContext,
-    t('account.redirectTitle'),
-    html`<p><a href="${target}">${t('account.redirectLink')}</a></p>`,
-  );
+  const link = html`<p><a href="${target}">${t('account.redirectLink')}</a></p>`;
+  const markup = page(pageContext, t('account.redirectTitle'), link);
   return markup.replace(
     '</title>',
     () => html`</title>\n<meta http-equiv="refresh" content="0; url=${target}">`.text,

@@ -66,12 +66,8 @@ export function composeView(session: Session): ComposeView {
     about: async (request, { kind, about }) =>
       about === '' ? null : loadOriginal(session.mailbox(), about, kind, languageOf(request)),
     problem: (request, problem) => problemText(languageOf(request), problem, limits),
-    async show(
-      request,
-      reply,
-      status,
-      { form, draft, about, error = null, notice = null, submission = newUploadId() },
-    ) {
+    async show(request, reply, status, state) {
+      const { form, draft, about, error = null, notice = null, submission = newUploadId() } = state;
       const page = composePage(session.frame(request, null), {
         ...{ form, draft, about, error, notice, submission, limits, people: await people() },
         ...{ formToken: secret('form'), owner: secret('owner'), sessionToken: session.formToken },

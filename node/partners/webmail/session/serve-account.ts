@@ -86,11 +86,8 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   ): FastifyReply {
     const { mustChange: isFirst, start } = session;
     const form = { charactersMin, formToken, problem, isFirst, isWrong, address: start.address };
-    return sendPage(
-      reply,
-      problem || isWrong ? 422 : 200,
-      passwordPage(session.frame(request, 'password'), form),
-    );
+    const page = passwordPage(session.frame(request, 'password'), form);
+    return sendPage(reply, problem || isWrong ? 422 : 200, page);
   }
 
   app.get('/password', async (request, reply) => show(request, reply, null));

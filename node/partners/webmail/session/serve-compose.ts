@@ -161,11 +161,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
           original && !found && form.kind !== 'new'
             ? initialForm(form.kind, form.about, original.header, partner(), original.replyTo)
             : form;
-        return await pages.show(request, reply, 200, {
-          form: initialValues,
-          draft: found?.place ?? NO_DRAFT,
-          about: original,
-        });
+        const state = { form: initialValues, draft: found?.place ?? NO_DRAFT, about: original };
+        return await pages.show(request, reply, 200, state);
       } finally {
         original?.close();
       }

@@ -101,9 +101,8 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/delete', async (request, reply) => {
     const messages = await findMessages([request.params.name]);
-    return messages.length === 0
-      ? sendNotFound(session, request, reply)
-      : confirmPage(request, reply, messages);
+    if (messages.length === 0) return sendNotFound(session, request, reply);
+    return confirmPage(request, reply, messages);
   });
 
   app.post('/delete', async (request, reply) => {

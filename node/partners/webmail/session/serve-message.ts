@@ -153,11 +153,8 @@ export function servePdf(app: FastifyInstance, session: Session): void {
 
   function form(pageContext: PageContext, problem: PasswordForm['problem']): string {
     const t = webmailTexts(pageContext.language);
-    return choosePasswordPage(
-      pageContext,
-      { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') },
-      { charactersMin, problem, formToken },
-    );
+    const labels = { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') };
+    return choosePasswordPage(pageContext, labels, { charactersMin, problem, formToken });
   }
 
   function problemOf(password: string, again: string): PasswordForm['problem'] {

@@ -55,13 +55,8 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
 
   async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
     const factor = session.secondFactor();
-    const code: TwoFactorPrompt['code'] = hasSecondFactor(factor)
-      ? factor.app
-        ? 'app'
-        : 'recovery'
-      : (await mailCode()).isAway
-        ? 'mailAway'
-        : 'mail';
+    let code: TwoFactorPrompt['code'] = factor.app ? 'app' : 'recovery';
+    if (!hasSecondFactor(factor)) code = (await mailCode()).isAway ? 'mailAway' : 'mail';
     const known = factor.passkeys.map(({ id }) => id);
     const { rpId } = relyingPartyOf(start.shared.url);
     const passkey =
@@ -165,11 +160,8 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const pageContext = session.frame(request, 'account/app');
     const issuer = pageContext.branding.organisation || relyingParty().rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
-    return sendPage(
-      reply,
-      isWrong ? 422 : 200,
-      appPage(pageContext, { secret, picture }, formToken, isWrong),
-    );
+    const page = appPage(pageContext, { secret, picture }, formToken, isWrong);
+    return sendPage(reply, isWrong ? 422 : 200, page);
   }
 
   app.get('/account/second', async (request, reply) => show(request, reply, null));

@@ -13,7 +13,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
+import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
 import {

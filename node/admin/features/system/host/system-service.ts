@@ -5,7 +5,7 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
+import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import type { RecordDeps } from './action-record.ts';
 import { machineState, runHostAction } from './local-host.ts';

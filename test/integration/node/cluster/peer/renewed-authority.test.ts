@@ -11,9 +11,9 @@ import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import pino from 'pino';
 import { type PeerClient, type PeerError, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { nameOfAuthority } from '#node/cluster/peer/link/peer-identity.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, peerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { nameOfAuthority } from '#node/cluster/peer/link/trusted-authorities.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
 
 const FIRST = 'gw-1-00000001';

@@ -1,16 +1,17 @@
-/**
- * Tracks whether any other gateway can currently take a copy, which senders need to know before they transfer a
- * message. With a quorum the leases show this. Without one they are stale, so the gateways are probed every few
- * seconds.
- */
+/** Tracks the gateways that can hold copies: whether any is reachable, and which have been lost. */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { holdersFor } from './holder-choice.ts';
+import { HOLDER_LOST_MS } from './timing.ts';
 
 const PROBE_EVERY_MS = 2000;
 const PROBE_TIMEOUT_MS = 3000;
 
+/**
+ * Whether any other gateway can currently take a copy, which senders need to know before they transfer a message. With
+ * a quorum the leases show this. Without one they are stale, so the gateways are probed every few seconds.
+ */
 export interface HolderReachability {
   /** Cheap. Call it periodically. */
   poll(): void;
@@ -57,5 +58,37 @@ export function holderReachability(ports: {
     get nobody() {
       return noHolderReachable;
     },
+  };
+}
+
+/** Reports, once each, a gateway that has had no lease for HOLDER_LOST_MS or has been removed, and a gateway that comes up. */
+export function lostHolders(
+  nowNs: () => bigint,
+  notify: (node: string) => void,
+  onArrival: () => void,
+): (view: ClusterView | null) => void {
+  const goneSince = new Map<string, bigint>();
+  const known = new Set<string>();
+
+  function checkAbsent(node: string, isMember: boolean): void {
+    const since = goneSince.get(node) ?? nowNs();
+    goneSince.set(node, since);
+    if (isMember && nowNs() - since < BigInt(HOLDER_LOST_MS) * 1_000_000n) return;
+    known.delete(node);
+    goneSince.delete(node);
+    notify(node);
+  }
+
+  return (view) => {
+    // Without a quorum the leases are unknown, and a stale view is no reason to copy everything again.
+    if (view === null || !view.quorum) return;
+    const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
+    for (const node of alive) {
+      if (!known.has(node)) onArrival();
+      known.add(node);
+      goneSince.delete(node);
+    }
+    const members = new Set(view.members.map(({ node }) => node));
+    for (const node of known.difference(alive)) checkAbsent(node, members.has(node));
   };
 }

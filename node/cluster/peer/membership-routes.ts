@@ -1,0 +1,85 @@
+/** The routes through which gateways join the cluster, or return to it from an older generation. */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import {
+  JOIN_BODY_BYTES_MAX,
+  type JoinRefusal,
+  joinRequestSchema,
+  readmitRequestSchema,
+} from '#node/cluster/membership/join-protocol.ts';
+import { jsonBody, jsonReply, type PeerReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const READMIT_BODY_BYTES_MAX = 64 * 1024; // Four public keys.
+const JOINS_MAX = 8;
+const WRONG_TOKEN_DELAY_MS = 1000;
+
+/**
+ * `GET generation` returns this gateway's generation and whether the gateway in `?about=` was removed. It needs no
+ * authentication, so that a removed gateway can learn that it must stop. `POST generation` readmits a member from an
+ * older generation. A generation is the life of one etcd cluster; recovering from a lost majority starts the next.
+ */
+export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'>, log: Log): PeerRoute[] {
+  return [
+    {
+      method: 'GET',
+      prefix: 'generation',
+      open: true,
+      async handle({ query }) {
+        const { generation, self, former } = await cluster.view();
+        const removed = former.some(({ node }) => node === query.get('about'));
+        return jsonReply({ generation, node: self, removed });
+      },
+    },
+    {
+      method: 'POST',
+      prefix: 'generation',
+      async handle({ from, body }) {
+        const request = readmitRequestSchema.safeParse(await jsonBody(body, READMIT_BODY_BYTES_MAX));
+        if (!request.success) return { status: 400 };
+        const readmission = await cluster.readmit(from, request.data);
+        if (readmission.kind === 'refused') return jsonReply(readmission, 503);
+        const { onChain } = readmission;
+        log.info({ member: from, onChain }, 'a member was readmitted to this generation');
+        return jsonReply({ answer: readmission.answer, onChain });
+      },
+    },
+  ];
+}
+
+/**
+ * `POST join`: a gateway presents a token and requests admission. It needs no client certificate.
+ *
+ * At most JOINS_MAX requests are handled concurrently, each costing one ledger lookup. The response to a wrong secret
+ * is delayed by WRONG_TOKEN_DELAY_MS to slow down guessing.
+ */
+export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, log: Log): PeerRoute {
+  let inFlight = 0;
+  return {
+    method: 'POST',
+    prefix: 'join',
+    open: true,
+    async handle({ body }) {
+      if (inFlight >= JOINS_MAX) return { status: 503 };
+      inFlight += 1;
+      try {
+        const request = joinRequestSchema.safeParse(await jsonBody(body, JOIN_BODY_BYTES_MAX));
+        if (!request.success) return refusal('malformed');
+        const admission = await cluster.admit(request.data);
+        if (admission.kind === 'admitted') {
+          log.info({ member: request.data.node, role: admission.answer.role }, 'a member was admitted');
+          return jsonReply(admission.answer);
+        }
+        log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');
+        if (admission.refusal === 'wrong-token') await wait(WRONG_TOKEN_DELAY_MS);
+        return refusal(admission.refusal, admission.detail);
+      } finally {
+        inFlight -= 1;
+      }
+    },
+  };
+}
+
+function refusal(code: JoinRefusal, detail = ''): PeerReply {
+  return jsonReply({ refusal: code, detail }, 403);
+}
