@@ -62,10 +62,6 @@ export async function importDemoPartner(
 }
 
 function metaOf(fingerprint: string, atMs: number): CommandMeta {
-  return {
-    requestId: `first-start|partner|${fingerprint}`,
-    actor: 'system',
-    reason: 'sample recipient for demo mode',
-    atMs,
-  };
+  const requestId = `first-start|partner|${fingerprint}`;
+  return { requestId, actor: 'system', reason: 'sample recipient for demo mode', atMs };
 }

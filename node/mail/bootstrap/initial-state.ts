@@ -42,11 +42,7 @@ export async function ensureInitialState(
   if (!settings.tryOut) return;
   const stream = mailDomainStream(DEMO_DOMAIN);
   if ((await ledger.readStream(stream)).length > 0) return;
-  const domainSettings = {
-    enrolAtFirstNeed: true,
-    certificatesPerPerson: 'two' as const,
-    language: 'en' as const,
-  };
+  const domainSettings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   const add = { type: 'AddMailDomain' as const, domain: DEMO_DOMAIN, settings: domainSettings, at: atMs };
   await execute(ledger, mailDomainDecider, stream, add, meta('domain'));
 }

@@ -62,10 +62,8 @@ function summarise(raw: Buffer): Pick<StoredMessage, 'subject' | 'protection'> {
   const parsed = parseMime(octetsOf(raw));
   if (parsed.kind === 'failed') return { subject: '', protection: 'clear' };
   const entity = parsed.mail;
-  return {
-    subject: firstValue(entity.header, 'subject')?.trim() ?? '',
-    protection: visibleProtection(raw, entity),
-  };
+  const subject = firstValue(entity.header, 'subject')?.trim() ?? '';
+  return { subject, protection: visibleProtection(raw, entity) };
 }
 
 function visibleProtection(raw: Buffer, entity: MimeEntity): StoredMessage['protection'] {

@@ -148,7 +148,7 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
   };
 }
 
-/** Validates signers from the partner's point of view. `seen` collects the message's certificates. */
+/** Validates signers from the partner's point of view. `signerCertificates` collects the message's certificates. */
 function partnerResponder(
   { authorities, openPgpKeys }: KnownToPartner,
   signerCertificates: Uint8Array[],

@@ -67,9 +67,7 @@ export function withFields(parts: MailParts, write: (field: HeaderField) => Uint
   }));
   if (written.every(({ bytes, raw }) => bytes === raw)) return parts;
   const lines = [...written, ...parts.header.malformed.map(({ start, raw }) => ({ start, bytes: raw }))];
-  const header = parseHeader(
-    Buffer.concat(lines.sort((a, b) => a.start - b.start).map(({ bytes }) => bytes)),
-    0,
-  );
+  lines.sort((a, b) => a.start - b.start);
+  const header = parseHeader(Buffer.concat(lines.map(({ bytes }) => bytes)), 0);
   return header ? { ...parts, header } : parts;
 }

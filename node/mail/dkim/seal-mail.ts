@@ -43,10 +43,8 @@ export async function arcFields(
   const earlierSets =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
   const sealed = [...earlierSets, ...newSet, unsignedField(seal)].join('\r\n');
-  return Buffer.from(
-    withSignature(seal, await signatureOf(keys, key, sealed)) + signed + resultsField,
-    'latin1',
-  );
+  const signedSeal = withSignature(seal, await signatureOf(keys, key, sealed));
+  return Buffer.from(signedSeal + signed + resultsField, 'latin1');
 }
 
 type ArcSet = readonly (HeaderField | null)[];

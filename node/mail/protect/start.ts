@@ -70,9 +70,8 @@ import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { challengeHandler } from './requests/acme-challenges.ts';
 import { useSmallPools } from './small-pools.ts';
-import { dispatcher, isSmallMail } from './spool/dispatcher.ts';
+import { dispatcher, isSmallMail, openInFlight } from './spool/dispatcher.ts';
 import { messageFinisher } from './spool/finish-message.ts';
-import { openInFlight } from './spool/in-flight.ts';
 import { pipelineStateWriter } from './spool/pipeline-state.ts';
 import { quarantineMessage } from './spool/quarantine-message.ts';
 import { spoolCommands } from './spool/spool-commands.ts';
@@ -104,11 +103,8 @@ export const start: StartProcess = async (context) => {
   const quarantineServer = await serveQuarantine(layout, (job) => pool.run(job, 'alone'), commands, log);
   const portal = settings.portal ? await startPortalBackend(deps) : null;
   const webmail = await startWebmail({ ...deps, journal });
-  shutdown.add(
-    await serveHeartbeat(layout.protectHeartbeatSocket, (error) =>
-      log.error({ error: error.message }, 'fault'),
-    ),
-  );
+  const onFault = (error: Error): void => log.error({ error: error.message }, 'fault');
+  shutdown.add(await serveHeartbeat(layout.protectHeartbeatSocket, onFault));
   shutdown.add(pipeline.shutdown); // Added after the heartbeat, which must continue until the last message is done.
 
   const jobs = startJobs(log, [

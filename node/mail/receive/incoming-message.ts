@@ -156,11 +156,8 @@ export class IncomingMessage implements MessageSink {
   #identifyTenant(head: Buffer, end: number): Buffer | null {
     const { cloud, session, envelope } = this.#transaction;
     if (!cloud) return head;
-    const { origin, header, isLoop } = identifyCloudTenant(
-      head.subarray(0, end),
-      cloud.connection,
-      this.#context.settings.hostname,
-    );
+    const { hostname } = this.#context.settings;
+    const { origin, header, isLoop } = identifyCloudTenant(head.subarray(0, end), cloud.connection, hostname);
     if (isLoop) this.refuse(REPLIES.loop);
     else if (cloud.isProvisional && origin === null) this.refuse(REPLIES.relayDenied);
     if (this.#rejection !== null) return null;

@@ -35,10 +35,8 @@ const reject = (reply: Reply): { readonly ok: false; readonly reply: Reply } => 
 export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parsed<Sender> {
   const split = splitPath(text, /^ FROM:/i);
   if (split === null) return reject(REPLIES.senderSyntax);
-  const parameters = readParameters(
-    split.rest,
-    offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS,
-  );
+  const known = offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS;
+  const parameters = readParameters(split.rest, known);
   if ('code' in parameters) return reject(parameters);
   const smtpUtf8 = parameters.has('SMTPUTF8');
   const sender = split.path === '' ? null : readSender(split.path, smtpUtf8);

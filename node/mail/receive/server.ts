@@ -21,6 +21,7 @@ export type ListenerSettings = Settings['receive']['listeners'][number] & {
 };
 
 const REFUSED_LINGER_MS = 2000; // Lets a rejected peer read the reply.
+const PEERS_RULE = 'sealgate.yaml: peers of this listener'; // Traced in place of a connection rule's name.
 const AEAD_CIPHERS =
   'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM';
 /** For listeners that accept passwords. */
@@ -128,13 +129,7 @@ export class ReceiveServer extends SMTPServer {
     const peer = peerOf(socket);
     const connection = { peer, listener: this.#listener.name, ...localEnd(socket) };
     const rejection = this.#rejectionFor(peer) ?? checkConnection(this.#context, connection);
-    if (!this.#isAllowed(peer))
-      traceConnection(
-        this.#context,
-        connection,
-        REPLIES.peerRefused,
-        'sealgate.yaml: peers of this listener',
-      );
+    if (!this.#isAllowed(peer)) traceConnection(this.#context, connection, REPLIES.peerRefused, PEERS_RULE);
     if (rejection !== null) {
       reject(socket, rejection);
       return;

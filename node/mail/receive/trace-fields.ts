@@ -99,8 +99,7 @@ export function makeFields(
 ): GeneratedFields {
   const date = dateText(session.receivedAtMs);
   const isExternal = session.zone === 'outside' || session.cloud?.by === 'stranger';
-  const completes = !isExternal;
-  const messageIdMade = facts.hasMessageId || !completes ? null : `<${spoolId}@${hostname}>`;
+  const messageIdMade = facts.hasMessageId || isExternal ? null : `<${spoolId}@${hostname}>`;
   const tls = session.tls ? `\r\n\t(version=${session.tls.protocol} cipher=${session.tls.cipher})` : '';
   // Also for external mail that a cloud mailbox forwards.
   const outsideMark = isExternal ? `\r\n\t${FROM_OUTSIDE}` : '';
@@ -111,8 +110,8 @@ export function makeFields(
     `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${outsideMark};`,
     `\t${date}`,
     ...(messageIdMade ? [`Message-ID: ${messageIdMade}`] : []),
-    ...(facts.hasDate || !completes ? [] : [`Date: ${date}`]),
-    ...(facts.hasFrom || !completes || envelope.sender === null ? [] : [`From: <${envelope.sender}>`]),
+    ...(facts.hasDate || isExternal ? [] : [`Date: ${date}`]),
+    ...(facts.hasFrom || isExternal || envelope.sender === null ? [] : [`From: <${envelope.sender}>`]),
     ...(facts.startsWith === 'text' ? [''] : []),
   ];
   const mailboxLine = facts.startsWith === 'mailbox-line' ? 'X-Mailbox-Line: ' : '';

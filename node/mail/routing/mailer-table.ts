@@ -103,7 +103,7 @@ export function rowFinder(rows: readonly RouteRow[]): (address: string) => Route
   const table = rows.map((row) => ({ row, fits: compilePattern(row.domain) }));
   return (address) => {
     const domain = domainOf(address);
-    return table.find(({ fits: matches }) => matches(address, domain))?.row ?? null;
+    return table.find(({ fits }) => fits(address, domain))?.row ?? null;
   };
 }
 
@@ -122,17 +122,11 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
   const listener = candidates.find(({ peers }) => peers.length === 0) ?? candidates[0];
   if (!listener) return null;
   const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[listener.address] ?? listener.address;
+  const { port } = listener;
+  const key = `own/${host}:${port}`;
   const target = { kind: 'host', host } as const;
   // The traffic stays on this machine, so TLS need not be enforced.
-  return {
-    key: `own/${host}:${listener.port}`,
-    target,
-    port: listener.port,
-    isOwn: true,
-    tls: 'opportunistic',
-    user: null,
-    passwordFile: null,
-  };
+  return { key, target, port, isOwn: true, tls: 'opportunistic', user: null, passwordFile: null };
 }
 
 /** `listener` is where mail for another organisation in this cluster re-enters the gateway. */

@@ -143,7 +143,6 @@ function markerField(
 ): Buffer {
   const field = direction === 'in' ? CLOUD_HEADERS.incoming : CLOUD_HEADERS.outgoing;
   const loopMark = cloud?.marks[`${direction}/${name}`];
-  return Buffer.from(
-    `${field}: ${[...secrets[direction], ...(loopMark ? [loopMark] : [])].join('\r\n ')}\r\n`,
-  );
+  const values = [...secrets[direction], ...(loopMark ? [loopMark] : [])];
+  return Buffer.from(`${field}: ${values.join('\r\n ')}\r\n`);
 }

@@ -14,7 +14,7 @@ import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { type Attempt, isCancelledOrHeld, recipientAt } from './attempts/attempt.ts';
-import { transmitMail } from './attempts/transmit.ts';
+import { type Settle, transmitMail } from './attempts/transmit.ts';
 import type { Job, Slot } from './destinations/destination.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
@@ -155,25 +155,20 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     const recipients = indices.map((index) => recipientAt(attempt, index));
     let last = Promise.resolve(); // The connection moves on to the next message while this result is journaled.
     let triesNextServer = false;
-    const result = await transmitMail(
-      connection,
-      isFresh,
-      mail,
-      recipients,
-      async (positions, results, more) => {
-        const settled = positions.map((position) => indices[position] as number);
-        onResults(results);
-        for (const [n, index] of settled.entries()) {
-          open.delete(index);
-          if (results[n]?.outcome === 'later') deferred.set(index, results[n]);
-        }
-        triesNextServer =
-          !more && deferred.size > 0 && !isCancelledOrHeld(attempt) && triesNext([...deferred.values()]);
-        const marked = settlement.answered(attempt, settled, results, connection, more || triesNextServer);
-        if (more || triesNextServer) await marked;
-        else last = marked;
-      },
-    );
+    const settle: Settle = async (positions, results, more) => {
+      const settled = positions.map((position) => indices[position] as number);
+      onResults(results);
+      for (const [n, index] of settled.entries()) {
+        open.delete(index);
+        if (results[n]?.outcome === 'later') deferred.set(index, results[n]);
+      }
+      triesNextServer =
+        !more && deferred.size > 0 && !isCancelledOrHeld(attempt) && triesNext([...deferred.values()]);
+      const marked = settlement.answered(attempt, settled, results, connection, more || triesNextServer);
+      if (more || triesNextServer) await marked;
+      else last = marked;
+    };
+    const result = await transmitMail(connection, isFresh, mail, recipients, settle);
     mail.close();
     if (triesNextServer) {
       for (const index of deferred.keys()) open.add(index);

@@ -53,19 +53,9 @@ export async function applyCommand(
   const affected = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
   const trace = (event: SendTraceRecord['event']): void => {
     const spoolId = state.spoolId || spoolIdOf(queueId);
-    const messageFields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
+    const fields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
     const recipients = event === 'removed' ? affected : waiting;
-    ports.trace({
-      atMs: now(),
-      event,
-      ...messageFields,
-      recipients,
-      nextHop: '',
-      reply: '',
-      tls: null,
-      by,
-      reason,
-    });
+    ports.trace({ atMs: now(), event, ...fields, recipients, nextHop: '', reply: '', tls: null, by, reason });
   };
 
   if (act === 'retry' || act === 'release') {
@@ -116,10 +106,8 @@ async function outcomeOf(
   { queueId, act, affected, attempt }: Pending,
   ended: Promise<void>,
 ): Promise<CommandOutcome> {
-  const hasEnded = await Promise.race([
-    ended.then(() => true),
-    wait(TRANSACTION_WAIT_MS, false, { ref: false }),
-  ]);
+  const timeout = wait(TRANSACTION_WAIT_MS, false, { ref: false });
+  const hasEnded = await Promise.race([ended.then(() => true), timeout]);
   const addresses = new Set(affected);
   if (attempt?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
     return 'too-late';

@@ -157,9 +157,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     if (groups.length === 0) finish(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
     const cachedMessage = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
-    if (cachedMessage?.heldBytes === 0 || cachedMessage === null) mail.close();
+    const inMemory = cachedMessage && cachedMessage.heldBytes > 0 ? cachedMessage : null;
+    if (inMemory === null) mail.close();
     for (const { spec, indices } of groups) {
-      const inMemory = cachedMessage && cachedMessage.heldBytes > 0 ? cachedMessage : null;
       const [destination, job] = [destinations.at(spec), jobs.jobOf(attempt, indices, inMemory, spec)];
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);

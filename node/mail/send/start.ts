@@ -29,8 +29,7 @@ import { fileRecycler } from '#node/storage/spool/spare-files.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { openCloudRoutes } from './cloud-routes.ts';
 import { countingSessions } from './connections/connector.ts';
-import { type Dial, systemRecords } from './connections/dial.ts';
-import { internetDialler } from './connections/internet.ts';
+import { type Dial, internetDialler, systemRecords } from './connections/dial.ts';
 import { providersBy } from './destinations/throttle.ts';
 import { type OpenBox, openQueueKey } from './queue/queue-key.ts';
 import { openQueuedMessage } from './queue/queued-message.ts';
@@ -125,15 +124,7 @@ export async function startSending(
     routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(settings.receive)))),
     openBox,
     pathOf,
-    destination: {
-      dial,
-      connectionSettings,
-      connectionsMax,
-      providerOf,
-      noteSession,
-      now,
-      log,
-    },
+    destination: { dial, connectionSettings, connectionsMax, providerOf, noteSession, now, log },
     retry: send,
     lifetimeMs: send.lifetimeMs,
     longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
@@ -155,14 +146,11 @@ export async function startSending(
     poller.update(file);
     tryWebmail();
   });
-  const ready = await watchedFolder(
-    layout.queueReady,
-    (name, listed) => {
-      const queueId = queueIdOfFile(name);
-      if (queueId !== null) deliveryScheduler.take(queueId, listed);
-    },
-    log,
-  );
+  const onQueueFile = (name: string, listed: boolean): void => {
+    const queueId = queueIdOfFile(name);
+    if (queueId !== null) deliveryScheduler.take(queueId, listed);
+  };
+  const ready = await watchedFolder(layout.queueReady, onQueueFile, log);
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
   const onEtrn = etrnRequestHandler(layout.queueRequests, deliveryScheduler, log);
   const etrnRequests = await watchedFolder(layout.queueRequests, onEtrn, log);
@@ -200,10 +188,8 @@ function originalReader(pathOf: (queueId: string) => string, openBox: OpenBox, l
       mail.close();
       return { headerBytes, content };
     } catch (error) {
-      log.warn(
-        { queueId, error: (error as Error).message },
-        'cannot read the original message for a delivery report',
-      );
+      const { message } = error as Error;
+      log.warn({ queueId, error: message }, 'cannot read the original message for a delivery report');
       return null; // The report is sent without the original.
     }
   };

@@ -83,15 +83,8 @@ export async function dialHost(
     const localAddress = bindAddressFor(address, source);
     try {
       const socket = await connected(address, port, localAddress, options.connectTimeoutMs);
-      return {
-        socket,
-        server,
-        hostname: host,
-        address,
-        port,
-        requirement: NO_REQUIREMENT,
-        hasOthers: addresses.length > 1,
-      };
+      const hasOthers = addresses.length > 1;
+      return { socket, server, hostname: host, address, port, requirement: NO_REQUIREMENT, hasOthers };
     } catch (error) {
       const isBind = (error as NodeJS.ErrnoException).syscall === 'bind';
       last = failed('4.4.1', isBind ? new Error(`cannot bind to the source address ${localAddress}`) : error);

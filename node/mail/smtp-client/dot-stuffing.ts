@@ -21,12 +21,9 @@ export function dotStuffing(): ContentEncoder {
 
   function take(piece: Uint8Array): Buffer {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+    const startsWithDot = last === LF && octets[0] === DOT;
     // The fast path for nearly all messages, which is ten times faster.
-    if (
-      last !== CR &&
-      !(last === LF && octets[0] === DOT) &&
-      !NEEDS_ENCODING.test(octets.toString('latin1'))
-    ) {
+    if (last !== CR && !startsWithDot && !NEEDS_ENCODING.test(octets.toString('latin1'))) {
       last = octets.at(-1) ?? last;
       return octets;
     }

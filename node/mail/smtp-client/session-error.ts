@@ -2,7 +2,6 @@
 export type SessionErrorKind =
   /** The connection broke, or the next hop closed it. */
   | 'closed'
-  /** The step timed out. */
   | 'timeout'
   /** A reply ended the session; see `reply`. */
   | 'reply'

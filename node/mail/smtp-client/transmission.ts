@@ -68,9 +68,7 @@ export function transmissionFor(
   if ('outcome' in encoding) return encoding;
   const sender = onTheWire(envelope.sender ?? '', offer);
   const addresses = recipients.map((recipient) => onTheWire(recipient.address, offer));
-  if (sender === null || addresses.includes(null)) {
-    return localResult(...NO_UTF8);
-  }
+  if (sender === null || addresses.includes(null)) return localResult(...NO_UTF8);
   if (UNSENDABLE.test(sender)) return localResult('refused', '5.1.7', 'sender address cannot be sent');
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
   // RFC 6531 §3.4. For an internationalised address, the session adds the parameter itself.
@@ -96,9 +94,7 @@ export function rejectionOfAddress(address: string, offer: NextHopOffer): Delive
 }
 
 function rejectionOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): DeliveryResult | null {
-  if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) {
-    return localResult(...TOO_LARGE);
-  }
+  if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
   if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
     return localResult('refused', '5.6.7', 'the next hop does not accept internationalised header fields');
   }

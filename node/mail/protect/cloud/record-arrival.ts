@@ -2,12 +2,11 @@
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import { nodeMeta } from '#node/mail/protect/context/context.ts';
+import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ProtectContext } from '../context/context.ts';
 
 interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
   readonly models: Pick<ReadModels, 'cloudServers'>;
@@ -31,11 +30,8 @@ export function recordingArrivals(
     const meta = nodeMeta(node, `arrival|${node}|${server}|${at}`, 'a message has arrived', at);
     // If the event log is not writable, the next message retries.
     execute(ledger, cloudServerDecider, cloudServerStream(server), command, meta)
-      .catch((error: Error) =>
-        log.warn(
-          { server, error: error.message },
-          'cannot record the first message from a cloud mail server',
-        ),
+      .catch(({ message }: Error) =>
+        log.warn({ server, error: message }, 'cannot record the first message from a cloud mail server'),
       )
       .finally(() => inFlight.delete(server));
   }

@@ -32,11 +32,10 @@ export const languageOf = ({ people }: Pick<ReadModels, 'people'>, address: stri
   people.domainOf(address)?.settings.language ?? 'en';
 
 /** Resolves when the read models include everything that is in the event log now. */
-export async function catchUp({
-  ledger,
-  feed,
-}: Pick<ProtectContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> }): Promise<void> {
-  await feed.reached((await ledger.head()).position);
+export async function catchUp(
+  ports: Pick<ProtectContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> },
+): Promise<void> {
+  await ports.feed.reached((await ports.ledger.head()).position);
 }
 
 /** Decrypts a password or private key that is stored in the event log. */

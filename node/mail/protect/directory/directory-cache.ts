@@ -141,10 +141,8 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
     const ttlMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
-    const staleAddresses = addresses.filter(
-      (item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs,
-    );
-    if (staleAddresses.length === 0 || isUnavailable(state)) return;
+    const stale = addresses.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs);
+    if (stale.length === 0 || isUnavailable(state)) return;
     let reason = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
@@ -152,12 +150,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
           ...settings.user,
           password: await openSecret(keys, settings.user.password),
         };
-        const found = await lookUpUsers(
-          fetch,
-          { ...settings, server, user },
-          staleAddresses,
-          SERVER_TIMEOUT_MS,
-        );
+        const found = await lookUpUsers(fetch, { ...settings, server, user }, stale, SERVER_TIMEOUT_MS);
         for (const [address, person] of found) state.answers.set(address, { atMs: nowMs(), person });
         Object.assign(state, { silence: null, server });
         return;

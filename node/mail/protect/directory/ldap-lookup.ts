@@ -83,12 +83,8 @@ export async function lookUpUsers(
       `(userPrincipalName=${address})`,
     ]);
   const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
-  const requestedAttributes = [...ATTRIBUTES, ...server.columns];
-  const userResult = await searchBelow(
-    base,
-    `(&${userFilter}(|${addressFilters.join('')}))`,
-    requestedAttributes,
-  );
+  const searchFilter = `(&${userFilter}(|${addressFilters.join('')}))`;
+  const userResult = await searchBelow(base, searchFilter, [...ATTRIBUTES, ...server.columns]);
   const entries = await withPrimaryGroups(entriesIn(userResult), async (filter, attributes) => ({
     kind: 'ok',
     entries: await searchGroups(filter, attributes),
@@ -143,8 +139,8 @@ async function groupsOf(
 ): Promise<string[]> {
   const isGroup = textsOf(entry, 'objectClass').some((name) => GROUP_CLASSES.includes(name.toLowerCase()));
   const seen = new Map<string, string>();
-  const addUnseen = (addressFilters: readonly string[]): string[] => {
-    const fresh = addressFilters.filter((name) => !seen.has(entryKey(name)));
+  const addUnseen = (names: readonly string[]): string[] => {
+    const fresh = names.filter((name) => !seen.has(entryKey(name)));
     for (const name of fresh) seen.set(entryKey(name), name);
     return fresh;
   };

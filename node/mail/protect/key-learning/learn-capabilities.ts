@@ -25,15 +25,8 @@ type LearnCommand = Extract<PartnerCommand, { type: 'LearnCapabilities' }>;
 /** The caller must have verified that the signature is valid and that the signer is the sender. */
 export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
 
-export function capabilityLearner({
-  models,
-  feed,
-  ledger,
-  outbox,
-  node,
-  log,
-  nowMs,
-}: LearnPorts): AnnouncementHandler {
+export function capabilityLearner(ports: LearnPorts): AnnouncementHandler {
+  const { models, feed, ledger, outbox, node, log, nowMs } = ports;
   const inFlight = new Set<string>();
   /** The announcements in the outbox, by address. Later messages will repeat them. */
   const pending = new Map<string, string>();

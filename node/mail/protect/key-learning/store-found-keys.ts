@@ -18,7 +18,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { DescribedKey, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -104,7 +104,7 @@ async function storeCertificate(
 async function storeOpenPgpKey(
   ports: FoundKeyPorts,
   { address, mail }: FoundKeys,
-  { fingerprint, facts, revoked }: FoundKeys['openPgp'][number],
+  { fingerprint, facts, revoked }: DescribedKey,
   source: KeySource,
   meta: CommandMeta,
 ): Promise<void> {

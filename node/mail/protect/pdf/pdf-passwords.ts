@@ -140,16 +140,14 @@ const PROBLEMS: readonly string[] = [
 ] satisfies PasswordProblem[];
 export const isPasswordProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
 
-type PasswordLookup =
-  | { readonly password: PdfPassword }
-  | {
-      readonly waits: {
-        readonly kind: 'waits';
-        readonly why: 'registration' | 'messenger';
-        readonly untilMs: number;
-        readonly invitationLink: string | null;
-      };
-    };
+interface PasswordWait {
+  readonly kind: 'waits';
+  readonly why: 'registration' | 'messenger';
+  readonly untilMs: number;
+  readonly invitationLink: string | null;
+}
+
+type PasswordLookup = { readonly password: PdfPassword } | { readonly waits: PasswordWait };
 
 async function findPassword(
   ports: PdfPasswordPorts,
@@ -163,8 +161,7 @@ async function findPassword(
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
     return { password };
   }
-  const done = await sendToMessenger(ports, pair, password, request.sender);
-  if (done) return { password };
+  if (await sendToMessenger(ports, pair, password, request.sender)) return { password };
   return { waits: { kind: 'waits', why: 'messenger', untilMs: 0, invitationLink: null } };
 }
 
@@ -231,9 +228,8 @@ async function invite(
   await catchUp(ports);
   const invitation = result.kind === 'done' ? result.state : null;
   if (invitation?.status !== 'open') throw new Error('the invitation is not open');
-  const link = invitation.spoolId === spoolId ? await invitationUrl(ports, invitation) : null;
-  const { expiresAt: untilMs } = invitation;
-  return { waits: { kind: 'waits', why: 'registration', untilMs, invitationLink: link } };
+  const invitationLink = invitation.spoolId === spoolId ? await invitationUrl(ports, invitation) : null;
+  return { waits: { kind: 'waits', why: 'registration', untilMs: invitation.expiresAt, invitationLink } };
 }
 
 export async function invitationUrl(

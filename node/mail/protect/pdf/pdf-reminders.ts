@@ -117,16 +117,12 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
   const language = languageOf(ports.models, sender);
+  const notice = { kind: 'told', text: password, isRenewed: current.version > 1 } as const;
   const { fromName, subject, text } = senderNotice({
     language,
     subject: '',
     writtenAt: formatDay(current.since, language),
-    recipients: [
-      {
-        address: recipient,
-        outcome: { kind: 'pdf', password: { kind: 'told', text: password, isRenewed: current.version > 1 } },
-      },
-    ],
+    recipients: [{ address: recipient, outcome: { kind: 'pdf', password: notice } }],
     stated: null,
   });
   await write({

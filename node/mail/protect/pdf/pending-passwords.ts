@@ -48,8 +48,7 @@ export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
       const isReady = pdfWait.isMailbox ? isMailboxReady : isPdfReady;
       if (!(await isReady(ports, pdfWait, isLogWritable, isMessengerDue))) return;
       // If another part of the message is being processed, the next poll retries.
-      const result = releaseHeld(ports.layout, holdId);
-      if (result === 'released')
+      if (releaseHeld(ports.layout, holdId) === 'released')
         ports.log.info({ holdId }, 'released a message that was waiting for a password');
     };
     await runAll([

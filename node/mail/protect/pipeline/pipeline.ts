@@ -54,7 +54,6 @@ import { spoolKeyCache } from './spool-key-cache.ts';
 
 const NONE_SENT: ReadonlySet<string> = new Set();
 
-/** The pipeline's result for one message. */
 export interface PipelineResult {
   readonly report: MailReport;
   /** The decision record (node/mail/protect/pipeline/plan/decide.ts); null if none is kept. */

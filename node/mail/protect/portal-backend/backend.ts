@@ -47,8 +47,6 @@ export interface BackendDeps extends SecondFactorDeps {
   readonly submit: SubmitReply;
 }
 
-type Link = OpenedLink['link'];
-
 export function portalBackend(deps: BackendDeps): PortalBackend {
   const { models, ledger, keys, nowMs } = deps;
 
@@ -94,7 +92,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
   const lockedUntil = (untilMs: number) =>
     ({ kind: 'locked', waitMs: Math.max(1000, untilMs - nowMs()) }) as const;
 
-  async function registerPassword(link: Link, password: string): Promise<PasswordResult> {
+  async function registerPassword(link: OpenedLink['link'], password: string): Promise<PasswordResult> {
     const invitation = models.pdf.invitation(link.sender, link.recipient);
     if (invitation.status === 'accepted') return { kind: 'used' };
     const pair = { sender: link.sender, recipient: link.recipient };
@@ -166,7 +164,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
           messageKey: messageKeyOf(portalSession),
           name: sessionName(portalSession),
           formToken,
-          sender: sender,
+          sender,
           recipient,
           subject,
           messageId,
@@ -201,22 +199,18 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       const portalSession = await session(token);
       if (!portalSession) return;
       const stream = pdfPairStream(portalSession.pairSender, portalSession.recipient);
-      const result = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
+      const command = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
+      const meta = metaOf(portalSession.recipient, 'portal');
       // Without a quorum, the language cookie applies in the meantime.
-      await execute(ledger, pdfPairDecider, stream, result, metaOf(portalSession.recipient, 'portal')).catch(
-        unlessNoQuorum,
-      );
+      await execute(ledger, pdfPairDecider, stream, command, meta).catch(unlessNoQuorum);
     },
 
     async earlier({ session: token }) {
       const portalSession = await session(token);
       if (!portalSession) return [];
       const stored = await ledger.readStream(pdfRepliesStream(portalSession.writer, portalSession.recipient));
-      return foldStream(pdfRepliesDecider, stored).map(({ at, attachments, sizeBytes }) => ({
-        atMs: at,
-        attachments,
-        sizeBytes,
-      }));
+      const replies = foldStream(pdfRepliesDecider, stored);
+      return replies.map(({ at, attachments, sizeBytes }) => ({ atMs: at, attachments, sizeBytes }));
     },
 
     async submit({ session: token, ...form }) {

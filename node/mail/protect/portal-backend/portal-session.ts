@@ -22,7 +22,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
  */
 export interface SessionDeps {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
-  readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
+  readonly keys: Tokens;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
   readonly nowMs: () => number;
 }
@@ -109,7 +109,6 @@ export function sealSession(keys: Tokens, session: PortalSession): Promise<strin
 /** Returns null if the token is invalid or the session has expired. */
 async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
   const session = await openJsonToken(keys, 'pdf-session', token, sessionSchema);
-  return session && nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session)
-    ? session
-    : null;
+  if (!session) return null;
+  return nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session) ? session : null;
 }

@@ -159,10 +159,9 @@ export async function applyReleaseRequest(
   request: ReleaseRequest,
 ): Promise<void> {
   return withSealedFile(heldFileOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
-    const { octets } = file;
     const { header, why } = withRequest(file.header, request);
     // The same message and recipients give the same hold id, so this overwrites the hold.
-    await holdMail(layout, header, octets, header.envelope.recipients, why);
+    await holdMail(layout, header, file.octets, header.envelope.recipients, why);
   });
 }
 
@@ -175,8 +174,6 @@ function withRequest(
   if (pastRule === null) return { header, why: { reason: 'being released', waitsFor: [] } };
   const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
   const reason = `released, skipping the rule: ${pastRule}`;
-  return {
-    header: { ...header, pastRules, releasedAtMs: Date.now() },
-    why: { reason, waitsFor: [], rule: pastRule },
-  };
+  const why = { reason, waitsFor: [], rule: pastRule };
+  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, why };
 }

@@ -43,13 +43,8 @@ export function receiveConfigJob(
     publishDevices();
     publishRules();
   }
-  return {
-    name: 'publish configuration for receive',
-    intervalMs: POLL_MS,
-    run,
-    runAtStart: true,
-    publishRecipients,
-  };
+  const name = 'publish configuration for receive';
+  return { name, intervalMs: POLL_MS, run, runAtStart: true, publishRecipients };
 }
 
 /**

@@ -111,12 +111,8 @@ function webmailFacts(
   const servers = webmail.servers().length;
   const senderIsOurs = mayReceivePasswords(sender, scope);
   const account = webmail.account(recipient);
-  return {
-    webmail: webmailFactsOf({
-      ...{ sender, senderIsOurs, zone, receivedAt, account, servers },
-      policy: webmail.policy,
-    }),
-  };
+  const { policy } = webmail;
+  return { webmail: webmailFactsOf({ sender, senderIsOurs, zone, receivedAt, account, servers, policy }) };
 }
 
 function pdfFacts(
@@ -174,12 +170,8 @@ export async function absenceOf(
   const organisation = people.organisationOf(address);
   const eligible = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
   if (eligible.length === 0) return undefined;
-  return {
-    alone,
-    readers: await Promise.all(
-      eligible.map(async (reader) => ({ ...(await keys(reader.address)), ...reader })),
-    ),
-  };
+  const withKeys = eligible.map(async (reader) => ({ ...(await keys(reader.address)), ...reader }));
+  return { alone, readers: await Promise.all(withKeys) };
 }
 
 /** Checks all of the user's addresses, because a message may be sent to a former or tagged one. */

@@ -163,6 +163,10 @@ function policyFacts(
   const author = zone === 'inside' ? authorOf(claim, sender, people) : NOT_FROM_INSIDE;
   const person = author.address ?? sender;
   const isLocal = person !== null && people.isOurs(person);
+  const senderFacts = (address: string) => {
+    const isOurs = people.isOurs(address);
+    return { address, isOurs, enrolled: isOurs && people.isPerson(address) };
+  };
   return {
     position: models.position.toString(),
     ruleBook: scope.ruleBook,
@@ -171,14 +175,7 @@ function policyFacts(
     draftFields: [...models.policy.drafts()].flatMap(fieldsOf),
     pdfPolicy: models.pdf.policy,
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
-    sender:
-      sender === null
-        ? null
-        : {
-            address: sender,
-            isOurs: people.isOurs(sender),
-            enrolled: people.isOurs(sender) && people.isPerson(sender),
-          },
+    sender: sender === null ? null : senderFacts(sender),
     author,
     authorKey: author.address === null ? null : existingOpenPgpKey(models, author.address, nowMs),
     senderLanguage: isLocal ? languageOf(models, person) : null,

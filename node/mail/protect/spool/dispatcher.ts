@@ -7,8 +7,9 @@
  * A message leaves the spool only when it is settled, quarantined or withdrawn.
  */
 
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
@@ -71,6 +72,7 @@ export function dispatcher<R>(
   const counterFileOf = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
 
   async function runToCompletion(job: SpooledJob): Promise<void> {
+    const { spoolId } = job;
     let crashes = attemptsOf(counterFileOf(job));
     let hasCounterFile = crashes > 0;
     let waitMs = RETRY_MIN_MS;
@@ -79,13 +81,13 @@ export function dispatcher<R>(
     let reason = 'processing failed twice';
     let again = job.again ?? false;
     while (crashes < ATTEMPTS_MAX) {
-      const withdrawal = withdrawals.get(job.spoolId);
+      const withdrawal = withdrawals.get(spoolId);
       if (withdrawal) {
         await withdrawal();
         rmSync(counterFileOf(job), { force: true });
         return;
       }
-      const usesSharedWorker = crashes === 0 && !suspects.has(job.spoolId);
+      const usesSharedWorker = crashes === 0 && !suspects.has(spoolId);
       hasCounterFile ||= !usesSharedWorker;
       const attemptJob = again ? { ...job, again } : job;
       const result = await (usesSharedWorker
@@ -101,30 +103,24 @@ export function dispatcher<R>(
       if (result.kind === 'later') uncountAttempt(job, crashes);
       if (stopped) return;
       if (result.kind === 'later' && !ports.isHere(job)) {
-        ports.log.info({ spoolId: job.spoolId }, 'message is no longer in the spool');
+        ports.log.info({ spoolId }, 'message is no longer in the spool');
         rmSync(counterFileOf(job), { force: true });
         return;
       }
-      if (result.kind === 'later' && withdrawals.has(job.spoolId)) continue;
+      if (result.kind === 'later' && withdrawals.has(spoolId)) continue;
       blockedMs = result.kind === 'later' && result.forEver ? blockedMs + waitMs : 0;
       if (blockedMs > GIVE_UP_MS) {
         reason = result.reason;
         break;
       }
       if (result.kind === 'later' && !(result.doubtful && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
-        ports.log.warn(
-          { spoolId: job.spoolId, reason: result.reason, againInMs: waitMs },
-          'message deferred',
-        );
-        ports.onWait(job.spoolId, result.reason);
-        await wait(job.spoolId, waitMs);
+        ports.log.warn({ spoolId, reason: result.reason, againInMs: waitMs }, 'message deferred');
+        ports.onWait(spoolId, result.reason);
+        await wait(spoolId, waitMs);
         waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
         if (stopped) return;
       } else {
-        ports.log.warn(
-          { spoolId: job.spoolId, reason: result.reason },
-          'worker failed while processing a message',
-        );
+        ports.log.warn({ spoolId, reason: result.reason }, 'worker failed while processing a message');
         crashes += 1;
       }
     }
@@ -213,4 +209,52 @@ export function dispatcher<R>(
 
 function attemptsOf(counterFile: string): number {
   return existsSync(counterFile) ? Number(readFileSync(counterFile, 'utf8')) || ATTEMPTS_MAX : 0;
+}
+
+const LINE_BYTES = 128; // A spool id is a node name of up to 80 bytes, plus 43.
+
+export interface InFlight {
+  /** The messages that were in progress at the last unclean exit. */
+  readonly suspects: ReadonlySet<string>;
+  /** Records a message. The returned function removes it. */
+  begin(spoolId: string): () => void;
+  /** Marks a clean exit, so that nothing is suspected at the next start. */
+  close(): void;
+}
+
+/**
+ * Records which messages are currently in a worker, so that only these are suspected after an unclean exit.
+ *
+ * Each slot is one line, overwritten in the page cache (a few microseconds) and never synced. The file must survive a
+ * process crash, not a power failure: after one, nothing is suspected, but the dispatcher's attempt counters still
+ * apply.
+ */
+export function openInFlight(path: string): InFlight {
+  const before = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
+  const suspects = new Set(before.map((line) => line.trim()).filter((line) => line !== ''));
+  const fd = openSync(path, 'w', FILE_MODE);
+  const free: number[] = [];
+  let slotCount = 0;
+  const write = (slot: number, text: string): void => {
+    try {
+      writeSync(fd, `${text.padEnd(LINE_BYTES - 1)}\n`, slot * LINE_BYTES, 'latin1');
+    } catch {
+      // The disk is full. This file is only a hint, and the spool and the queue report the problem.
+    }
+  };
+  return {
+    suspects,
+    begin(spoolId) {
+      const slot = free.pop() ?? slotCount++;
+      write(slot, spoolId);
+      return () => {
+        write(slot, '');
+        free.push(slot);
+      };
+    },
+    close() {
+      closeSync(fd);
+      rmSync(path, { force: true });
+    },
+  };
 }

@@ -34,9 +34,8 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
     file = await openSealedFile<SpoolHeader>(job.path, (box) => keys.openSealedKey({ box }));
     // If even the bounce failed, a later release processes the message normally.
     const { sendBack: _, ...header } = pendingHeader(layout, file.header);
-    const { octets } = file;
-    await holdMail(layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
-    await ports.ending.end(job, trace(job, header, octets.sizeBytes, reason, ports));
+    await holdMail(layout, header, file.octets, header.envelope.recipients, { reason, waitsFor: [] });
+    await ports.ending.end(job, trace(job, header, file.octets.sizeBytes, reason, ports));
   } catch (error) {
     if (!isDamage(error)) throw error;
     holdDamaged(job, file?.header ?? null, error.message, ports);

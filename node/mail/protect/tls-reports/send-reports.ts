@@ -90,11 +90,8 @@ function readDone(layout: Layout, day: string): Set<string> {
 
 /** Returns false if the report must be retried. */
 async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
-  const result = await ports.fetch.askDns({
-    name: `_smtp._tls.${facts.domain}`,
-    type: TXT,
-    timeoutMs: DNS_MS,
-  });
+  const name = `_smtp._tls.${facts.domain}`;
+  const result = await ports.fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
   if (result.kind !== 'ok') return false;
   const uris = reportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;

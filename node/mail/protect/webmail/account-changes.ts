@@ -77,9 +77,8 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, what: DueA
     await record(ports, account, { type: 'RecordWebmailChangeTold', change: unpublished, at: ports.nowMs() });
   }
   if (what === 'remind') {
-    const number = reminders + 1;
     await notify(ports, account, true);
-    await record(ports, account, { type: 'RemindWebmailPartner', number, at: ports.nowMs() });
+    await record(ports, account, { type: 'RemindWebmailPartner', number: reminders + 1, at: ports.nowMs() });
   }
 }
 

@@ -146,19 +146,14 @@ async function importReply(
     const recipients = submission.recipients.filter((item) => models.people.domainOf(item) !== null);
     if (recipients.length === 0) throw new Error('no recipient is in a hosted domain');
     const spoolId = partnerSpoolId(ports.secondCopy, id);
+    const { peerAddress } = submission;
     const header: SpoolHeader = {
       v: 1,
       spoolId,
       envelope: partnerEnvelope(address, recipients),
       session: {
         ...{ sessionId: spoolId, listener: WEBMAIL_LISTENER, zone: 'outside', helo: 'webmail', esmtp: true },
-        ...{
-          tls: null,
-          authenticatedAs: address,
-          peerAddress: submission.peerAddress,
-          peerPort: 0,
-          localPort: 0,
-        },
+        ...{ tls: null, authenticatedAs: address, peerAddress, peerPort: 0, localPort: 0 },
         receivedAtMs: nowMs(),
       },
       sizeBytes: octets.sizeBytes,

@@ -68,7 +68,7 @@ async function notifyOwner(
 ): Promise<void> {
   const contact = contacts.find((item) => models.people.domainOf(item) !== null);
   if (contact === undefined) return;
-  const ownerLanguage = partnerLanguageOf(models, { language }, contact);
+  const notice = ownKeyNotice(partnerLanguageOf(models, { language }, contact), { address, contact });
   await write({
     id: `webmail key ${id}`,
     spoolId: `${node}.0.webmail-key`,
@@ -76,11 +76,7 @@ async function notifyOwner(
     sender: contact,
     to: address,
     zone: 'outside',
-    pieces: noticePieces(nowMs, {
-      from: contact,
-      to: address,
-      ...ownKeyNotice(ownerLanguage, { address, contact }),
-    }),
+    pieces: noticePieces(nowMs, { from: contact, to: address, ...notice }),
   });
 }
 
@@ -98,17 +94,15 @@ async function importCertificates(
 ): Promise<void> {
   const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
   const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
+  const isCa = ({ usages }: (typeof facts)[number]): boolean => usages.includes('ca');
   // CAs first, so that the leaf never lacks its path.
-  for (const item of facts.toSorted(
-    (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
-  )) {
-    const isCa = item.usages.includes('ca');
-    if (!isCa && !hasAddress(item.addresses, address)) continue;
+  for (const item of facts.toSorted((a, b) => Number(isCa(b)) - Number(isCa(a)))) {
+    if (!isCa(item) && !hasAddress(item.addresses, address)) continue;
     const stream = certificateStream(item.sha256);
     const meta = metaOf(item.sha256);
     const command = importCommand(models, item, 'signed-mail', meta.atMs);
     const result = await execute(ledger, certificateDecider, stream, command, meta);
-    if (result.kind === 'refused' || isCa || !hasOnlyAddress(item.addresses, address)) continue;
+    if (result.kind === 'refused' || isCa(item) || !hasOnlyAddress(item.addresses, address)) continue;
     if (result.state.status !== 'known' || result.state.trust !== 'by-path') continue;
     const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
     await execute(ledger, certificateDecider, stream, trust, metaOf(`${item.sha256}|trust`));

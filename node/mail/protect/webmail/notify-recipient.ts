@@ -67,6 +67,7 @@ export async function notifyRecipient(
   const language = partnerLanguageOf(models, account, sender);
   const link = `${policy.url.replace(/\/+$/, '')}/`;
   const endsAtMs = note.note === 'ending' ? note.endsAtMs : null;
+  const reminder = mailboxReminder(language, { sender, link, endsAtMs });
   await write({
     id: `webmail ${note.note} ${note.item}`,
     spoolId: `${ports.node}.0.webmail-news`,
@@ -74,11 +75,7 @@ export async function notifyRecipient(
     sender,
     to: address,
     zone: 'outside',
-    pieces: noticePieces(nowMs, {
-      from: sender,
-      to: address,
-      ...mailboxReminder(language, { sender, link, endsAtMs }),
-    }),
+    pieces: noticePieces(nowMs, { from: sender, to: address, ...reminder }),
   });
 }
 

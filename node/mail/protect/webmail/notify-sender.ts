@@ -29,8 +29,6 @@ export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 
   readonly write: WriteSystemMail;
 }
 
-type Recalled = Extract<Note, { note: 'recalled' }>;
-
 /** Maps a server's response to a recall to the result shown to the sender and in the trace. */
 export const RECALL_RESULTS = { unread: 'taken-back', read: 'was-read', gone: 'was-gone' } as const;
 
@@ -60,7 +58,7 @@ export async function notifySender(
 export async function answerRecall(
   ports: SenderPorts,
   message: WebmailMessage,
-  { server, found }: Recalled,
+  { server, found }: Extract<Note, { note: 'recalled' }>,
 ): Promise<void> {
   const { node, nowMs } = ports;
   const command = { type: 'AnswerForLetter', server, found, node, at: nowMs() } as const;
@@ -89,7 +87,6 @@ async function notify(
 ): Promise<void> {
   const domain = models.people.domainOf(to);
   if (domain === null) return; // Only local users are notified.
-  const language = domain.settings.language;
   const notice = {
     news: kind,
     recipient,
@@ -106,7 +103,7 @@ async function notify(
     zone: 'inside',
     pieces: noticePieces(nowMs, {
       from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
-      ...receiptNotice(language, notice),
+      ...receiptNotice(domain.settings.language, notice),
       to,
       ...(metadata?.messageId && {
         original: parseHeader(Buffer.from(`Message-ID: ${metadata.messageId}\r\n\r\n`), 0),

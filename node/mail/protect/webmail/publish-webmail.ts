@@ -43,13 +43,10 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     if (!spoolKey || !queuePublicKey) return; // The keys are still being generated.
     const currentKeys = Buffer.concat([spoolKey, queuePublicKey]).toString('base64');
     if (position === models.position && published?.startsWith(currentKeys)) return;
-    const { position: currentPosition } = models;
+    const currentPosition = models.position;
     const settings = sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey);
-    const file: WebmailFile = {
-      v: 1,
-      servers: await Promise.all(servers.map((server) => routeOf(server, keys))),
-      settings,
-    };
+    const routes = await Promise.all(servers.map((server) => routeOf(server, keys)));
+    const file: WebmailFile = { v: 1, servers: routes, settings };
     const state = `${currentKeys}${JSON.stringify(file)}`;
     if (state !== published)
       replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);

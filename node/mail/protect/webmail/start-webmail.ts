@@ -34,12 +34,8 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   });
   const copies = secondCopy(layout, node, log);
   const ports = { ...deps, write: systemMailWriter(deps) };
-  const stopImport = startSubmissionImport({
-    ...ports,
-    spool,
-    secondCopy: copies,
-    handleNote: noteHandler(ports),
-  });
+  const handleNote = noteHandler(ports);
+  const stopImport = startSubmissionImport({ ...ports, spool, secondCopy: copies, handleNote });
   const shutdown = new ShutdownStack();
   for (const resource of [copies, spool, stopImport, publishing]) shutdown.add(resource);
   return shutdown;

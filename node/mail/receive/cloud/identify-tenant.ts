@@ -63,12 +63,9 @@ function originOf(header: Header, { peers, isUnverified }: CloudConnection): Clo
   });
   const [only, ...others] = found;
   if (!only || others.length > 0) return null;
-  const loopMarks = { out: loopMarkOf(header, OUTGOING), in: loopMarkOf(header, INCOMING) };
-  return {
-    ...only,
-    ...(loopMarks.out && { outMark: loopMarks.out }),
-    ...(loopMarks.in && { inMark: loopMarks.in }),
-  };
+  const outMark = loopMarkOf(header, OUTGOING);
+  const inMark = loopMarkOf(header, INCOMING);
+  return { ...only, ...(outMark && { outMark }), ...(inMark && { inMark }) };
 }
 
 /** The value of a field that occurs exactly once; otherwise null. */
@@ -83,8 +80,7 @@ function byExchange(header: Header, { tenantId }: CloudPeer): CloudOrigin['by'] 
 }
 
 function byGoogle(header: Header, { proofs: secretDigests }: CloudPeer): CloudOrigin['by'] | null {
-  const [inside, outside] = [FROM_INSIDE, FROM_OUTSIDE].map((name) => fieldsNamed(header, name));
-  const [only, ...others] = [...(inside ?? []), ...(outside ?? [])];
+  const [only, ...others] = [FROM_INSIDE, FROM_OUTSIDE].flatMap((name) => fieldsNamed(header, name));
   if (!only || others.length > 0) return null;
   const digest = createHash('sha256').update(only.value).digest();
   // Compares all of them in constant time.

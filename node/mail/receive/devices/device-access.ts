@@ -45,12 +45,8 @@ export const deviceActivityPath = ({ trace }: Pick<Layout, 'trace'>): string =>
 export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
   const devices = openDeviceRegistry(layout.receiveDevices, log);
   const activity = openDeviceActivity(deviceActivityPath(layout), log);
-  return {
-    devices,
-    activity,
-    passwords: passwordCheck(devices, activity.lastPeer),
-    mails: new HourlyCount(),
-  };
+  const passwords = passwordCheck(devices, activity.lastPeer);
+  return { devices, activity, passwords, mails: new HourlyCount() };
 }
 
 interface Count {

@@ -81,9 +81,9 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
       changed();
     },
     refused(item) {
-      const at = activity.refused.findIndex(({ peer, device, why: because }) => {
-        return peer === item.peer && device === item.device && because === item.why;
-      });
+      const at = activity.refused.findIndex(
+        ({ peer, device, why }) => peer === item.peer && device === item.device && why === item.why,
+      );
       const [before] = at === -1 ? [] : activity.refused.splice(at, 1);
       // Once: a device with an outdated password keeps trying for weeks.
       if (!before) log.warn(item, 'device rejected');

@@ -78,15 +78,10 @@ export function recipientAt(attempt: Attempt, index: number): EnvelopeRecipient 
 const STATES = { accepted: 'delivered', refused: 'failed', later: 'waiting' } as const;
 
 export function recordResult(attempt: Attempt, index: number, result: DeliveryResult): void {
-  const { nextHop } = result;
-  const address = recipientAt(attempt, index).address;
-  attempt.recipients[index] = {
-    address,
-    state: STATES[result.outcome],
-    answer: result.text,
-    ...(nextHop && { nextHop }),
-  };
-  if (result.outcome === 'later') attempt.lastAnswer = result.text;
+  const { outcome, text, nextHop } = result;
+  const { address } = recipientAt(attempt, index);
+  attempt.recipients[index] = { address, state: STATES[outcome], answer: text, ...(nextHop && { nextHop }) };
+  if (outcome === 'later') attempt.lastAnswer = text;
 }
 
 /** The journal record after the attempt. */
@@ -172,7 +167,7 @@ export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
  * Downgrades a webmail copy once another server has accepted the message, since the recipient can then read it. The
  * copy is retried until the message expires, and delays are reported to administrators instead of the sender. Pure.
  *
- * `known` is the state from an earlier attempt, whose expiry shows whether the copy was already downgraded.
+ * `previous` is the state from an earlier attempt, whose expiry shows whether the copy was already downgraded.
  */
 export function asRedundantCopy(
   header: QueueHeader,

@@ -67,11 +67,8 @@ export function nextStep(
     const { retryAfterMs, lifetimeMs } = retryPolicyOf(recipientAt(attempt, index).address);
     const expiresAtMs = attempt.header.expiresAtMs ?? queuedAtMs + lifetimeMs;
     const age = { queuedAtMs, expiresAtMs, attempts, delayNotified };
-    return {
-      index,
-      expiresAtMs,
-      ...afterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs }),
-    };
+    const step = afterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs });
+    return { index, expiresAtMs, ...step };
   });
   const unexpired = steps.filter(({ giveUp }) => !giveUp);
   const relevant = unexpired.length > 0 ? unexpired : steps;

@@ -105,13 +105,8 @@ export async function openConnection(
       throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
     const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
-    return connectionOver(
-      session,
-      dialled,
-      peerAuthenticationOf(dialled.requirement, level),
-      limits,
-      isFallback,
-    );
+    const authenticatedBy = peerAuthenticationOf(dialled.requirement, level);
+    return connectionOver(session, dialled, authenticatedBy, limits, isFallback);
   } catch (error) {
     dialled.socket.destroy();
     const fault = error instanceof SessionError ? error : null;

@@ -111,10 +111,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const server = serverOf(dialled);
       const level = levelFor(dialled.requirement, spec.tls);
       const isOptional = level === 'opportunistic';
-      const connection = await open(
-        dialled,
-        isOptional && plainTextServers.includes(server) ? 'none' : level,
-      );
+      const isPlainText = isOptional && plainTextServers.includes(server);
+      const connection = await open(dialled, isPlainText ? 'none' : level);
       if (!(connection instanceof ConnectionError))
         return { connection, server, hasOthers: dialled.hasOthers === true };
       if (connection.code === ANCHOR_LEARNED) continue;

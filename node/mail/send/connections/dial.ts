@@ -10,7 +10,8 @@
  * addresses.
  */
 
-import { Resolver } from 'node:dns/promises';
+import { Resolver, resolveTxt } from 'node:dns/promises';
+import { join } from 'node:path';
 import type { DestinationSpec, HopTarget } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import {
@@ -18,14 +19,19 @@ import {
   type Dialled,
   type DialOptions,
   dialHost,
+  ownAddresses,
   type Source,
   serverOf,
 } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
-import type { StsPolicies } from '../tls/sts-policies.ts';
+import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
+import { type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { type StsPolicies, stsPolicies } from '../tls/sts-policies.ts';
+import type { TlsStatistics } from '../tls/tls-statistics.ts';
 import { mxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
 
 const BACKOFF_MS = 60_000;
@@ -199,4 +205,41 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
     }
     throw last ?? new Error('the route has no host');
   };
+}
+
+const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the timeout to the sender. The first message waits for it.
+const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
+const RENEW_POLL_MS = 3_600_000;
+
+/** Connects to other domains' mail servers, using DNS and honouring DANE and MTA-STS. */
+export function internetDialler(
+  { settings, layout, log }: ProcessContext,
+  now: () => number,
+  statistics: TlsStatistics,
+): { readonly dial: Dial; stop(): void } {
+  // RFC 8461 §3.3: a redirect must not be followed.
+  const limits = { timeoutMs: POLICY_MS_MAX, bytesMax: POLICY_BYTES_MAX, redirects: 'none' } as const;
+  const get = (url: string) => guardedGet({ url, ...limits }, null, settings.fetch);
+  const path = join(layout.queueState, 'mta-sts.json');
+  const dns = secureDnsOf(settings);
+  // If a validating resolver is configured, use it for all lookups of a domain.
+  const txt = async (name: string): Promise<string[][]> =>
+    dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
+  const policies = settings.send.mtaSts
+    ? stsPolicies({ txt, get, path, now, log, onFault: statistics.noPolicy })
+    : null;
+  const run = (): unknown => policies?.renew();
+  const { stop } = startJobs(log, [
+    { name: 'renew MTA-STS policies', intervalMs: RENEW_POLL_MS, run, detached: true },
+  ]);
+  const resolver: MxResolver = {
+    resolveRecords: systemRecords,
+    blockLocalAddresses: true,
+    own: { name: settings.hostname, addresses: ownAddresses },
+    dns,
+    policies,
+    onNoHostAllowed: (domain, requirement, fault) =>
+      statistics.note({ domain, requirement, host: '', address: '', fault }),
+  };
+  return { dial: dialWithFailover(createDial(resolver, settings.send), now), stop };
 }

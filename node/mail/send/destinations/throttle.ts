@@ -135,9 +135,8 @@ export function providersBy(
   async function find(domain: string): Promise<Provider | null> {
     const records = (await resolve(domain, 'MX').catch(() => [])) as { exchange?: string }[];
     const hosts = records.map(({ exchange = '' }) => exchange.replace(/\.$/, ''));
-    return (
-      providers.find(({ fits }) => hosts.some((host) => fits.some((fit) => fit(host))))?.provider ?? null
-    );
+    const found = providers.find(({ fits }) => hosts.some((host) => fits.some((fit) => fit(host))));
+    return found?.provider ?? null;
   }
 
   return ({ target }) => (providers.length === 0 || target.kind !== 'mx' ? null : find(target.domain));

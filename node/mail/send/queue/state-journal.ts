@@ -70,16 +70,8 @@ export type DeadlineOf = (state: QueuedState) => number;
 function deferredMessageOf(state: QueuedState, line: string, deadlineOf: DeadlineOf): DeferredMessage {
   const { nextAtMs, held, heldUntilMs = Number.POSITIVE_INFINITY, unreachable, asksFor = NONE } = state;
   const isCancelled = state.cancellations !== undefined;
-  return {
-    line,
-    nextAtMs,
-    held,
-    heldUntilMs,
-    unreachable,
-    deadlineMs: deadlineOf(state),
-    asksFor,
-    isCancelled,
-  };
+  const deadlineMs = deadlineOf(state);
+  return { line, nextAtMs, held, heldUntilMs, unreachable, deadlineMs, asksFor, isCancelled };
 }
 
 /** `sizeBytes` is the end of the last complete line. */
@@ -99,7 +91,7 @@ function load(path: string, log: Log, deadlineOf: DeadlineOf) {
     } else if ('forgotten' in line) finishedIds.delete(line.forgotten);
     else waiting.set(line.queueId, deferredMessageOf(line, text, deadlineOf));
   }
-  return { waiting, left: finishedIds, lines, sizeBytes };
+  return { waiting, finishedIds, lines, sizeBytes };
 }
 
 export async function openStateJournal(
@@ -110,7 +102,7 @@ export async function openStateJournal(
 ): Promise<StateJournal> {
   mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
-  const { waiting, left: finishedIds, lines, sizeBytes } = load(path, log, deadlineOf);
+  const { waiting, finishedIds, lines, sizeBytes } = load(path, log, deadlineOf);
   let file = await open(path, 'a', FILE_MODE);
   await file.truncate(sizeBytes); // A torn last line was never acknowledged.
   await syncNamesIn(layout.queueState);

@@ -7,10 +7,6 @@ const SCAN_MS = 10_000; // A lost notification delays a message by this plus the
 const NAMES_PER_BATCH = 256; // Per event loop turn.
 const PAUSE_MS = 100; // After each batch, so that a long queue makes a listing slower rather than more expensive per second.
 
-export interface WatchedFolder {
-  stop(): void;
-}
-
 /**
  * `onFile` gets each name. `listed` is true if a listing found it, and false for a notification, when the file may be
  * gone. Resolves after the first listing.
@@ -19,7 +15,7 @@ export async function watchedFolder(
   folder: string,
   onFile: (name: string, listed: boolean) => void,
   log: Log,
-): Promise<WatchedFolder> {
+): Promise<{ stop(): void }> {
   let stopped = false;
   let timer: NodeJS.Timeout | undefined;
   const watcher: FSWatcher = watch(folder, (_event, name) => {

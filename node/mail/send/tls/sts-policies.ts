@@ -151,16 +151,13 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
     cache.delete(domain); // Moves it to the end, as the newest.
     cache.set(domain, policy);
     for (const [old] of cache) {
-      if (valid(old) !== null && cache.size <= POLICIES_MAX) continue;
-      cache.delete(old);
+      if (valid(old) === null || cache.size > POLICIES_MAX) cache.delete(old);
     }
     try {
       replaceFile(path, JSON.stringify(Object.fromEntries(cache)), FILE_MODE);
     } catch (error) {
-      log.warn(
-        { error: (error as Error).message },
-        'cannot store MTA-STS policies; keeping them in memory only',
-      );
+      const { message } = error as Error;
+      log.warn({ error: message }, 'cannot store MTA-STS policies; keeping them in memory only');
     }
   }
 

@@ -145,11 +145,7 @@ function policyOf(domain: string, requirement: TlsRequirement): Policy {
     };
   if (requirement.kind === 'none') return { type: 'no-policy-found', domain, lines: [], hosts: [] };
   const { mode, maxAgeS, mx } = requirement.policy;
-  const lines = [
-    'version: STSv1',
-    `mode: ${mode}`,
-    ...mx.map((host) => `mx: ${host}`),
-    `max_age: ${maxAgeS}`,
-  ];
+  const mxLines = mx.map((host) => `mx: ${host}`);
+  const lines = ['version: STSv1', `mode: ${mode}`, ...mxLines, `max_age: ${maxAgeS}`];
   return { type: 'sts', domain, lines, hosts: [...mx] };
 }

@@ -108,12 +108,8 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const sinceMs = isNew ? now() : (before?.problem?.sinceMs ?? now());
     // A healthy server's polls are not written to the file, so it was last seen just now.
     const seenAtMs = server.listed === null ? (before?.seenAtMs ?? null) : now();
-    states.set(name, {
-      name,
-      problem: { kind, text: message, sinceMs },
-      seenAtMs,
-      counts: before?.counts ?? null,
-    });
+    const problem = { kind, text: message, sinceMs };
+    states.set(name, { name, problem, seenAtMs, counts: before?.counts ?? null });
     server.listed = null;
     replicator.away(name);
     write();
@@ -140,15 +136,13 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     void stopped.finally(() => stopping.delete(stopped));
   }
 
-  const watcher = await watchedFolder(
-    layout.webmailSubmissions,
-    (file) => {
-      const name = finishedSubmission(file);
-      if (name === null || submissions.stateOf(name) === 'absent') return;
-      for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.ended(name);
-    },
-    log,
-  );
+  function onFile(file: string): void {
+    const name = finishedSubmission(file);
+    if (name === null || submissions.stateOf(name) === 'absent') return;
+    for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.ended(name);
+  }
+
+  const watcher = await watchedFolder(layout.webmailSubmissions, onFile, log);
 
   return {
     update(file) {

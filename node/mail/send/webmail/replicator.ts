@@ -200,8 +200,8 @@ async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> 
 }
 
 async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
-  const { wanted: requestedKeys } = await to.call('POST', '/rows', requestedKeysSchema, { rows });
-  const missingKeys = new Set(requestedKeys);
+  const response = await to.call('POST', '/rows', requestedKeysSchema, { rows });
+  const missingKeys = new Set(response.wanted);
   const missing = rows.filter(({ key }) => missingKeys.has(key));
   await copyContents(from, to, missing);
 }

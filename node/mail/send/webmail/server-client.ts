@@ -145,19 +145,15 @@ async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSock
   const avoid: string[] = [];
   let fault: ServerError | null = null;
   for (;;) {
-    const { socket, server } = await dial(route.host, route.port, {
-      connectTimeoutMs: CONNECT_MS,
-      avoid,
-    }).catch((error: Error) => {
+    const options = { connectTimeoutMs: CONNECT_MS, avoid };
+    const { socket, server } = await dial(route.host, route.port, options).catch((error: Error) => {
       throw fault ?? new ServerError('away', error.message);
     });
     try {
       return await securedSocket(socket, route, CONNECT_MS);
     } catch (error) {
-      fault = new ServerError(
-        error instanceof WrongServerError ? 'another' : 'away',
-        (error as Error).message,
-      );
+      const kind = error instanceof WrongServerError ? 'another' : 'away';
+      fault = new ServerError(kind, (error as Error).message);
       avoid.push(server);
     }
   }

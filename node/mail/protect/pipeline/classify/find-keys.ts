@@ -18,7 +18,7 @@ import {
 import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import type { FoundKeys, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
+import type { DescribedKey, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
 import type { CallMain } from '../contracts/requests.ts';
 
 const KEYS_MAX = 10; // Per user and server: the current key and older ones.
@@ -84,9 +84,7 @@ export async function importKeyUpdates(
   await callMain('foundKeys', { address, source, mail: null, certificates: [], openPgp });
 }
 
-type FoundKey = FoundKeys['openPgp'][number];
-
-const foundKeyOf = (key: OpenPgpKeyDescription): FoundKey => ({
+const foundKeyOf = (key: OpenPgpKeyDescription): DescribedKey => ({
   fingerprint: key.fingerprint,
   facts: factsOfPartnerKey(key),
   revoked: key.status === 'revoked',
@@ -97,8 +95,8 @@ async function readOpenPgp(
   address: string,
   atMs: number,
   callMain: CallMain,
-): Promise<FoundKey[]> {
-  const found: FoundKey[] = [];
+): Promise<DescribedKey[]> {
+  const found: DescribedKey[] = [];
   const known = files.length === 0 ? [] : (await callMain('openPgpSigners', { addresses: [address] })).keys;
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });

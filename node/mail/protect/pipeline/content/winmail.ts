@@ -105,12 +105,8 @@ export function unpackedCopy(version: Version, { copy, outside, toOurs, setting 
     return { ...version, notes: ['winmail.dat was not unpacked: unpacking would break the DKIM signature'] };
   const { mail, notes } = unpackedOnce(version);
   const isDone = mail.entity !== version.entity;
-  return {
-    ...version,
-    ...mail,
-    notes: [...(version.notes ?? []), ...notes],
-    ...(isDone && { unpacked: true }),
-  };
+  const allNotes = [...(version.notes ?? []), ...notes];
+  return { ...version, ...mail, notes: allNotes, ...(isDone && { unpacked: true }) };
 }
 
 export const hasWinmail = ({ entity }: MailContent): boolean => [...entitiesOf(entity)].some(isWinmail);

@@ -25,19 +25,22 @@ export interface SignerAnnouncement {
   readonly mail: MailName;
 }
 
+export interface DescribedKey {
+  readonly fingerprint: string;
+  readonly facts: PartnerKeyFacts;
+  /** Revoked by its owner. */
+  readonly revoked: boolean;
+}
+
 /** An OpenPGP key from a message: a new key, or a known key with its owner's updates. */
-export interface SentKey {
+export interface SentKey extends DescribedKey {
   /** The From address, which is also in the key. */
   readonly address: string;
-  readonly fingerprint: string;
   readonly origin: 'mail' | 'autocrypt';
   /** This key signed the message. */
   readonly signed: boolean;
   /** From the message's Date field. */
   readonly sentAtMs: number;
-  readonly facts: PartnerKeyFacts;
-  /** Revoked by its owner. */
-  readonly revoked: boolean;
   readonly mail: MailName;
 }
 
@@ -59,12 +62,7 @@ export interface FoundKeys {
   /** One DER certificate each. */
   readonly certificates: readonly Uint8Array[];
   /** New encryption keys for the address, and known keys with their owner's updates. */
-  readonly openPgp: readonly {
-    readonly fingerprint: string;
-    readonly facts: PartnerKeyFacts;
-    /** Revoked by its owner. */
-    readonly revoked: boolean;
-  }[];
+  readonly openPgp: readonly DescribedKey[];
   /** The message that triggered the lookup; null for a periodic refresh. */
   readonly mail: MailName | null;
 }

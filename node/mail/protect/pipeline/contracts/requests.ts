@@ -248,6 +248,14 @@ export interface MailboxRequest {
   readonly reset: boolean;
 }
 
+/** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
+interface Deferral {
+  readonly kind: 'waits';
+  readonly why: 'registration' | 'quorum' | 'messenger';
+  /** When the registration period ends. */
+  readonly untilMs: number;
+}
+
 export type MailboxResponse = { readonly senderLanguage: Language } & (
   | {
       readonly kind: 'ready';
@@ -274,13 +282,7 @@ export type MailboxResponse = { readonly senderLanguage: Language } & (
       /** If another message was announced recently, when to announce this one if it is still unread; null for immediately. */
       readonly announceAtMs: number | null;
     }
-  | {
-      /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
-      readonly kind: 'waits';
-      readonly why: 'registration' | 'quorum' | 'messenger';
-      /** When the registration period ends. */
-      readonly untilMs: number;
-    }
+  | Deferral
 );
 
 /**
@@ -335,15 +337,10 @@ export type PdfPasswordResponse = PdfLanguages &
         /** Set if the message can also be read on the webmail servers. */
         readonly online: PdfOnline | null;
       }
-    | {
-        /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
-        readonly kind: 'waits';
-        readonly why: 'registration' | 'quorum' | 'messenger';
-        /** When the registration period ends. */
-        readonly untilMs: number;
+    | (Deferral & {
         /** The registration link; null if this message does not trigger the invitation. */
         readonly invitationLink: string | null;
-      }
+      })
   );
 
 export interface PolicyContext<Policy> {

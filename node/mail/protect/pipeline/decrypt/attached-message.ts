@@ -42,15 +42,13 @@ export async function decryptAttachedMessage(
   if (!entity || attachedDepth >= DEPTH_MAX)
     return { layers: [], content: null, left: stillProtectedParts(part) };
   const from = parseFrom(entity.header.fields);
-  const { layers, content, left } = await open(
-    { octets: part.octets, entity },
-    {
-      ...context,
-      from: from.ok ? from.address.text : null,
-      sender: senderOf(entity.header),
-      attachedDepth: attachedDepth + 1,
-    },
-  );
+  const innerContext = {
+    ...context,
+    from: from.ok ? from.address.text : null,
+    sender: senderOf(entity.header),
+    attachedDepth: attachedDepth + 1,
+  };
+  const { layers, content, left } = await open({ octets: part.octets, entity }, innerContext);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const isDecrypted = content !== null && encrypted.some(({ outcome }) => outcome === 'opened');
   const { scratch } = context.ports.settings.layout;
@@ -59,11 +57,8 @@ export async function decryptAttachedMessage(
   const rebuilt = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
   if (!safe || !rebuilt) {
     const undecrypted = encrypted.map((layer) => asPartialLayer(asUndecrypted(layer)));
-    return {
-      layers: undecrypted,
-      content: null,
-      left: undecrypted.length > 0 ? left : stillProtectedParts(part),
-    };
+    const stillProtected = undecrypted.length > 0 ? left : stillProtectedParts(part);
+    return { layers: undecrypted, content: null, left: stillProtected };
   }
   const isAuthenticated = !lacksIntegrityProtection(layers);
   const marked = layers.map((layer) =>

@@ -44,7 +44,7 @@ type ReceivedKey = OpenPgpKeyDescription & Pick<SentKey, 'origin'>;
 /** A key, merged from the stored copy and the one in the message. */
 type MergedKey = ReceivedKey & { readonly trusted: boolean };
 
-/** Like `openLayers`, but also uses and reports the keys in the message. */
+/** Like `unwrapLayers`, but also uses and reports the keys in the message. */
 export async function unwrapWithIncludedKeys(
   mail: MailContent,
   context: UnwrapContext,

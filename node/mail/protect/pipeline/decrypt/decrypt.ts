@@ -99,10 +99,8 @@ export async function openMail(
     };
     const opened = await (isRetry ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
     if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
-    const version = versionOf(mail, opened, unprotectedVersion, {
-      ports,
-      unpacks: unpackWinmail !== 'never',
-    });
+    const unpacks = unpackWinmail !== 'never';
+    const version = versionOf(mail, opened, unprotectedVersion, { ports, unpacks });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
     const key = facts.recipients.length > 1 ? contentHashOf(version) : ''; // Reads the whole message.
     const deduplicated = byContentHash.get(key) ?? version;

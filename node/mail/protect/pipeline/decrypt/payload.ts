@@ -162,12 +162,10 @@ function fileTypeOf(name: string): string {
 
 /** Builds an attachment, which is never displayed inline with other text. */
 export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  const disposition = formatParameterised('attachment', [['filename', name || 'content.bin']]);
   const fields = Buffer.concat([
     structuredField('Content-Type', fileTypeOf(name)),
-    structuredField(
-      'Content-Disposition',
-      formatParameterised('attachment', [['filename', name || 'content.bin']]),
-    ),
+    structuredField('Content-Disposition', disposition),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
   return entityPieces(fields, encodeBase64(content));

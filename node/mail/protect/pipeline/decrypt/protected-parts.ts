@@ -179,10 +179,8 @@ async function openPart(part: Part, partsContext: PartsContext): Promise<UnwrapR
       ? await openPgpMime(partContent, partsContext)
       : await open(partContent, context);
   const { scratch } = context.ports.settings.layout;
-  return {
-    ...opened,
-    content: opened.content && disarmIfUnauthenticated(opened.content, opened.layers, scratch),
-  };
+  const content = opened.content && disarmIfUnauthenticated(opened.content, opened.layers, scratch);
+  return { ...opened, content };
 }
 
 /** All of its markup is HTML, and no signature covers it. */
@@ -209,11 +207,8 @@ const toUnwrapResult = ({ layers, inside, left = [] }: LayerResult): UnwrapResul
 
 function leaveProtected(part: Part, partsContext: PartsContext): UnwrapResult {
   const why = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
-  return {
-    layers: [],
-    content: null,
-    left: stillProtectedParts({ ...partsContext.mail, entity: part.entity }, why),
-  };
+  const left = stillProtectedParts({ ...partsContext.mail, entity: part.entity }, why);
+  return { layers: [], content: null, left };
 }
 
 /** Reassembles the message with the unwrapped parts. With several texts, HTML is disarmed so that none can exfiltrate another. */
@@ -222,7 +217,7 @@ function reassemble(
   contents: ReadonlyMap<Part, MailContent>,
   { mail, context, marked }: PartsContext,
 ): MailContent | null {
-  const { scratch: folder } = context.ports.settings.layout;
+  const folder = context.ports.settings.layout.scratch;
   const texts = [...contents.keys()].filter(({ kind }) => kind !== 'file');
   const hasAttached = texts.some(({ kind }) => kind === 'attached');
   const signatures = parts.map(({ entity }) => fileNameOf(entity)).filter((name) => DETACHED.test(name));
@@ -252,10 +247,8 @@ function* withParts({ octets, entity }: MailContent, parts: readonly Octets[]): 
   const boundary = newBoundary();
   const { value, parameters } = entity.contentType;
   yield* entity.header.fields.filter(({ key }) => key !== 'content-type').map(terminatedField);
-  yield structuredField(
-    'Content-Type',
-    formatParameterised(value, new Map([...parameters, ['boundary', boundary]])),
-  );
+  const contentType = formatParameterised(value, new Map([...parameters, ['boundary', boundary]]));
+  yield structuredField('Content-Type', contentType);
   if (entity.preambleEnd > entity.bodyStart) {
     yield asciiBytes('\r\n');
     yield* octets.chunks(entity.bodyStart, entity.preambleEnd);

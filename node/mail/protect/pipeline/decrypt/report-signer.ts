@@ -40,7 +40,7 @@ function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement
  * here.
  *
  * The preference is the one that the signer names, then the signer's own, then another with the same subject: some
- * clients do not name a separate encryption certificate. `sent` is DER.
+ * clients do not name a separate encryption certificate. `includedCertificates` is DER.
  */
 export function certificateForReplies(
   signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,

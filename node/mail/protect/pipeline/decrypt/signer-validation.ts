@@ -26,7 +26,7 @@ const TIME_STEP_MS = 60_000; // Messages from the same minute share a result.
 
 const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-/** `knowledge` is the state version from the message's facts; null bypasses the cache. */
+/** `stateVersion` comes from the message's facts; null bypasses the cache. */
 export async function validateSigner(
   callMain: CallMain,
   request: SignerQuery,

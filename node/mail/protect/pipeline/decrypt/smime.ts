@@ -109,11 +109,7 @@ export async function verifyCmsSigned(mail: MailContent, context: UnwrapContext)
   if (!content || !signature) throw new Error('multipart/signed must have two parts');
   const octets = windowOf(mail.octets, content.start, content.end);
   const verified = (detached: Iterable<Uint8Array>): SignedReport =>
-    readSigned({
-      cms: decodedBody(mail.octets, signature),
-      detached,
-      readCertificate: cachedCertificate,
-    });
+    readSigned({ cms: decodedBody(mail.octets, signature), detached, readCertificate: cachedCertificate });
   let report = verified(octets.chunks());
   if (report.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {
     report = verified(lineEndsToCrlf(octets.chunks()));

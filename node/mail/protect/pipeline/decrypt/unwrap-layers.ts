@@ -41,11 +41,8 @@ export async function unwrapLayers(mail: MailContent, context: UnwrapContext): P
     if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
     current = result.inside;
   }
-  return {
-    layers,
-    content,
-    left: stillProtectedParts(current, context.onlyVerifies ? 'beside-html' : undefined),
-  };
+  const left = stillProtectedParts(current, context.onlyVerifies ? 'beside-html' : undefined);
+  return { layers, content, left };
 }
 
 function needsUnwrapping(mail: MailContent): boolean {
@@ -81,9 +78,8 @@ async function unwrapOneLayer(mail: MailContent, context: UnwrapContext): Promis
   if (children.length === 0 && /^multipart\/(?:mixed|alternative|related)$/.test(contentType.value)) {
     const result = await openInlinePgp(mail, context);
     // Text around the armour may be parts under another boundary, which must not become plain text.
-    return result?.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false)
-      ? result
-      : null;
+    const isWhole = result?.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
+    return isWhole ? result : null;
   }
   switch (contentType.value) {
     case 'application/pkcs7-mime':

@@ -20,10 +20,8 @@ export async function addLoopMarks(
   return Promise.all(
     copies.map(async (copy) => {
       const { followedBy } = copy;
-      const markedCopy = await withLoopMarks(copy, routing, keys);
-      return followedBy
-        ? { ...markedCopy, followedBy: await addLoopMarks(followedBy, routing, keys) }
-        : markedCopy;
+      const marked = await withLoopMarks(copy, routing, keys);
+      return followedBy ? { ...marked, followedBy: await addLoopMarks(followedBy, routing, keys) } : marked;
     }),
   );
 }

@@ -25,7 +25,7 @@ export interface Enqueued {
   readonly reports: readonly string[];
 }
 
-/** `again`: an earlier attempt may have left holds that no longer apply. */
+/** `isRetry`: an earlier attempt may have left holds that no longer apply. */
 export async function enqueueMail(
   mail: ProtectedMail,
   isRetry: boolean,
@@ -185,19 +185,11 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
   const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length + 1 + index, [to, key]);
   const recipient: EnvelopeRecipient =
     kind === 'notice' ? { address: to, notify: ['NEVER'] } : withReentry({ address: to }, mail, to);
-  const envelope = {
-    ...mail.header.envelope,
-    sender,
-    recipients: [recipient],
-    body: '7BIT' as const,
-    dsn: {},
-  };
+  const recipients = [recipient];
+  const envelope = { ...mail.header.envelope, sender, recipients, body: '7BIT' as const, dsn: {} };
   const isOurs = kind === 'notice' || mail.facts.zone === 'inside';
-  return {
-    header: queueHeader(mail, queueId, envelope, zone, kind),
-    pieces,
-    ...(isOurs && { writtenBy: 'gateway' }),
-  };
+  const header = queueHeader(mail, queueId, envelope, zone, kind);
+  return { header, pieces, ...(isOurs && { writtenBy: 'gateway' }) };
 }
 
 /** The distinct notes on how the copies differ from what was requested. */
@@ -252,12 +244,9 @@ export function unsentCopies(
   for (const copy of copies) {
     const { followedBy, ...withoutFollowUps } = copy;
     const next = (followedBy ?? []).filter(({ header }) => !alreadySent.has(header.queueId));
+    const remaining = next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps;
     if (alreadySent.has(copy.header.queueId)) for (const item of next) unsent.set(item.header.queueId, item);
-    else
-      unsent.set(
-        copy.header.queueId,
-        next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps,
-      );
+    else unsent.set(copy.header.queueId, remaining);
   }
   return [...unsent.values()];
 }

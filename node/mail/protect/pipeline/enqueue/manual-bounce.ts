@@ -23,12 +23,10 @@ const FAILURE = 'returned-by-hand';
 const NO_SENDER = 'it cannot be bounced: it has no sender';
 const NOTIFY_NEVER = 'it cannot be bounced: its sender wants no reports';
 
-type Ports = Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>;
-
 export async function bounceMail(
   { header, octets }: ReceivedMail,
   { text }: NonNullable<SpoolHeader['sendBack']>,
-  ports: Ports,
+  ports: Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>,
 ): Promise<MailReport> {
   const { envelope, session, spoolId } = header;
   const started = performance.now();

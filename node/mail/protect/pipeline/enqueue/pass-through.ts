@@ -81,8 +81,7 @@ async function passThroughReason(
   if (!cloud) return null;
   const fields = entity.header;
   if (envelope.sender === null && session.zone === 'inside') {
-    const isJournal = firstValue(fields, 'x-ms-journal-report') !== null;
-    if (isJournal) return 'a journal report';
+    if (firstValue(fields, 'x-ms-journal-report') !== null) return 'a journal report';
     // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
     const quotesOriginal = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
     if (facts.isBounce) return quotesOriginal ? null : 'a delivery report';

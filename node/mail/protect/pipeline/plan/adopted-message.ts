@@ -26,11 +26,8 @@ export function remainingRecipients(
     const addresses = recipients.map(({ address }) => address);
     const skipped = skippedRules(priorProgress.left, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
-    return {
-      ...header,
-      ...(skipped.length > 0 && { pastRules }),
-      envelope: { ...header.envelope, recipients },
-    };
+    const envelope = { ...header.envelope, recipients };
+    return { ...header, ...(skipped.length > 0 && { pastRules }), envelope };
   };
   return { open: part(false), bounced: part(true) };
 }

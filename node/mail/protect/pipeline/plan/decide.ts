@@ -74,12 +74,8 @@ function viewOf(mail: MaybeOpened): DecisionView {
     const isPrivate = isPersonal(sensitivityOf(version.entity.header));
     const closed = encryptionOf(version);
     const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !closed.asItCame;
-    return {
-      ...recipient,
-      closed,
-      ...(isPartlyEncrypted && { isPartlyEncrypted }),
-      ...(isPrivate && { isPrivate }),
-    };
+    const flags = { ...(isPartlyEncrypted && { isPartlyEncrypted }), ...(isPrivate && { isPrivate }) };
+    return { ...recipient, closed, ...flags };
   });
   const { pastRules: past = [], portalCopy } = header;
   const envelopeAddresses = new Set(recipients.map(({ address }) => address));

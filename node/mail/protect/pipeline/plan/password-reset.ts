@@ -45,11 +45,6 @@ export function bounceAmbiguousReset(
     );
     if (!isAffected) return plan;
     const end = { kind: 'back-to-sender', failure: 'reset-ambiguous', text: '' } as const;
-    return {
-      ...plan,
-      copies: [],
-      end,
-      reasons: [...plan.reasons, reason('failure.reset-ambiguous')],
-    };
+    return { ...plan, copies: [], end, reasons: [...plan.reasons, reason('failure.reset-ambiguous')] };
   });
 }

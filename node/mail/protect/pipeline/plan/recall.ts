@@ -76,10 +76,8 @@ export async function handleRecall(
   if (notice && (await isRecalled(mail, author, notice, ports)))
     return withOutcome({ kind: 'deleted' }, 'a request to recall a webmail message');
   const failure: FailureName = notice ? 'not-recalled' : 'gateway-address';
-  return withOutcome(
-    { kind: 'back-to-sender', failure, text: '' },
-    'addressed to the gateway, but not a valid recall request',
-  );
+  const end = { kind: 'back-to-sender', failure, text: '' } as const;
+  return withOutcome(end, 'addressed to the gateway, but not a valid recall request');
 }
 
 async function isRecalled(

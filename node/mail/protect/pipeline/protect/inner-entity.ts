@@ -1,6 +1,4 @@
-/**
- * The entity that is signed or encrypted: content fields, protected copies of the header (RFC 9788), 7-bit body.
- */
+/** The entity that is signed or encrypted: content fields, protected copies of the header (RFC 9788), 7-bit body. */
 
 import { prepareForSigning, type SigningPurpose } from '#domain/formats/mime/canonical.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';

@@ -48,14 +48,8 @@ export function pdfProtector(
     const access = mail.passwords.get(group.encryptTo[0] ?? '');
     if (access?.answer.kind !== 'ready' || !access.password)
       throw new Error('no PDF password for the recipient');
-    const onlineCopy = pdfOnline(
-      mail,
-      { ...version, ...unpackedForPdf(version) },
-      group,
-      access,
-      sender,
-      ports,
-    );
+    const unpackedVersion = { ...version, ...unpackedForPdf(version) };
+    const onlineCopy = pdfOnline(mail, unpackedVersion, group, access, sender, ports);
     const answer = onlineCopy ? { ...access.answer, reply: onlineCopy.button } : access.answer;
     const { carrier, note } = await buildCarrier(version, group, answer, access.password);
     if (!('octets' in carrier)) return carrier;
@@ -145,7 +139,7 @@ function pdfOnline(
   if (answer.kind !== 'ready' || !answer.online || !mailbox) return null;
   const { servers, url, untilMs } = answer.online;
   const index = 2 * mail.groups.length + group.index; // Numbered after the copies and their linked files (link-files.ts).
-  const { receivedAtMs: atMs } = mail.header.session;
+  const atMs = mail.header.session.receivedAtMs;
   const name = itemOfMail(mail.header.spoolId, index);
   const record: MailboxRecord = {
     ...{ v: 1, mailbox: mailbox.name, publicKey: toBase64Url(mailbox.publicKey), lock: mailbox.lock },

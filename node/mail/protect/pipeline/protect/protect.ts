@@ -76,15 +76,14 @@ export async function protectMail(
       returned.push({ recipient, failure: plan.end.failure, text: plan.end.text });
     }
   }
-  const { senderLanguage, senderNotices: customNotices, stranger, domainOwners } = facts;
   const done = {
     ...mail,
     outgoing,
     ...withoutBackscatter(mail, { returned, held }),
-    senderLanguage: senderLanguage ?? undefined,
-    senderNotices: customNotices,
-    stranger,
-    domainOwners,
+    senderLanguage: facts.senderLanguage ?? undefined,
+    senderNotices: facts.senderNotices,
+    stranger: facts.stranger,
+    domainOwners: facts.domainOwners,
     cloud: facts.cloud,
   };
   const notices = [
@@ -102,7 +101,7 @@ interface Copies {
   readonly held: HeldRecipient[];
 }
 
-/** `waits` maps the recipients for whom nothing may be sent to the reason. */
+/** `blocked` maps the recipients for whom nothing may be sent to the reason. */
 async function protectCopies(
   mail: RewrittenMail,
   protectors: Readonly<Record<Method, Protector>>,
@@ -112,9 +111,9 @@ async function protectCopies(
 ): Promise<Copies> {
   const outgoing: OutgoingMail[] = [];
   const returned: ReturnedRecipient[] = [];
-  const held = [...blocked].map(([address, reason]): HeldRecipient => {
-    return { recipient: recipientOf(mail, address), reason, waitsFor: [] };
-  });
+  const held: HeldRecipient[] = [];
+  for (const [address, reason] of blocked)
+    held.push({ recipient: recipientOf(mail, address), reason, waitsFor: [] });
   // As in planning, the first step that fails ends the rule for its recipient.
   const ended = new Set(blocked.keys());
   for (const planned of mail.groups) {

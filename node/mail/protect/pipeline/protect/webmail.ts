@@ -44,10 +44,8 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     const { receivedAtMs: atMs } = session;
     const header = webmailHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
-    const sealedMetadata = sealMetadata(
-      metadataOf(mail, header, name, recipient),
-      readFileSync(spoolPublicKey),
-    );
+    const metadata = metadataOf(mail, header, name, recipient);
+    const sealedMetadata = sealMetadata(metadata, readFileSync(spoolPublicKey));
     const item = {
       ...{ name, about: sealedMetadata, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
       ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
@@ -67,16 +65,11 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     const key = `webmail ${addressKey(recipient)}`;
     const link = `${url.replace(/\/+$/, '')}/letters/${name}`;
     const passwordSource = sharedBy === null ? ('separately' as const) : { sharedBy };
-    const facts = {
-      sender: writer,
-      link,
-      address: recipient,
-      password: isChosen ? ('own' as const) : passwordSource,
-    };
+    const password = isChosen ? ('own' as const) : passwordSource;
     const pieces = buildNotice({
       from: writer,
       to: recipient,
-      ...newMessageNotice(partnerLanguage, facts),
+      ...newMessageNotice(partnerLanguage, { sender: writer, link, address: recipient, password }),
       nowMs: Date.now(),
       messageId: noticeId(mail, [key, recipient], ports),
       kind: 'auto-generated',

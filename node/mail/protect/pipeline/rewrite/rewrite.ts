@@ -226,13 +226,11 @@ export async function rewriteVersion(
   if (copy.deputyFor !== undefined)
     rewritten = withEdits(rewritten, delegateHeaderEdits(rewritten.entity, copy.deputyFor, language));
   for (const edit of copy.headerEdits) {
-    const { header: current } = rewritten.entity;
-    rewritten = withEdits(
-      rewritten,
+    const edits: readonly HeaderEdit[] =
       edit.kind === 'delete'
-        ? deleteNamed(current, edit.name.toLowerCase())
-        : [{ kind: 'append', bytes: textField(edit.name, edit.value) }],
-    );
+        ? deleteNamed(rewritten.entity.header, edit.name.toLowerCase())
+        : [{ kind: 'append', bytes: textField(edit.name, edit.value) }];
+    rewritten = withEdits(rewritten, edits);
   }
   if (files.length === 0) return rewritten;
   return withContent(rewritten, entityOf(withFiles(rewritten.octets, rewritten.entity, files, newBoundary)));
@@ -242,8 +240,8 @@ export async function rewriteVersion(
 const isResent = ({ facts }: PlannedMail, { version, copy }: CopyGroup): boolean =>
   facts.zone === 'inside' && (version.opened || (copy.verify !== null && version.verdict.layers.length > 0));
 
-const hasOwnKey = (firstRecipient?: RecipientKeys): boolean =>
-  Boolean(firstRecipient?.client?.certificate ?? firstRecipient?.client?.openPgpKey);
+const hasOwnKey = (recipient?: RecipientKeys): boolean =>
+  Boolean(recipient?.client?.certificate ?? recipient?.client?.openPgpKey);
 
 /** A missing key is not tagged as a problem if the recipient's own client has one. */
 function tagForOwnClient(

@@ -7,8 +7,7 @@ import { after, describe, it, mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SpooledJob } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { type Dispatcher, dispatcher } from '#node/mail/protect/spool/dispatcher.ts';
-import { openInFlight } from '#node/mail/protect/spool/in-flight.ts';
+import { type Dispatcher, dispatcher, openInFlight } from '#node/mail/protect/spool/dispatcher.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 
