@@ -12,7 +12,7 @@ import { timeStampDecider } from '#domain/pki/certificates/time-stamp-servers.ts
 import { type KeySearch, keySearchDecider, keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { diff, isMapping, merge } from './diff.ts';
 import {

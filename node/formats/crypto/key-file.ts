@@ -7,6 +7,8 @@ import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { decodeArmouredBody } from './armoured-body.ts';
 import { BerCursor } from './asn1/ber-reader.ts';
 import { TAG } from './asn1/tags.ts';
+import type { X509Certificate } from './x509/certificate.ts';
+import { readableCertificates } from './x509/certificate-bundle.ts';
 
 // A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
 //
@@ -40,12 +42,8 @@ function keyBlocks(octets: Uint8Array): KeyBlock[] {
   };
   for (const boundary of text.matchAll(BOUNDARY_LINE)) {
     const [whole, keyword, label = ''] = boundary;
-    if (currentBlock)
-      add(
-        currentBlock.label,
-        text.slice(currentBlock.from, boundary.index),
-        keyword === 'END' && label === currentBlock.label,
-      );
+    const isWhole = keyword === 'END' && label === currentBlock?.label;
+    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), isWhole);
     currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + whole.length } : null;
   }
   if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), false);
@@ -164,3 +162,12 @@ function kindOf(inside: BerCursor): 'certificates' | 'pkcs12' | 'private-key' {
 /** UTF-16 and UTF-8 byte order marks also have their first bit set. */
 const hasByteOrderMark = ([a, b, c]: Uint8Array): boolean =>
   (a === 0xff && b === 0xfe) || (a === 0xfe && b === 0xff) || (a === 0xef && b === 0xbb && c === 0xbf);
+
+/**
+ * Reads one or more certificates from a PEM, DER, base64 or P7B file, and skips anything else. Throws X509Error
+ * `too-large`.
+ */
+export function certificatesInFile(octets: Uint8Array): X509Certificate[] {
+  const parts = readKeyFile(octets);
+  return readableCertificates(parts.flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])));
+}

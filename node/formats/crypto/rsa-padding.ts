@@ -1,3 +1,7 @@
+/** Helpers for RSA padding. */
+import type { KeyObject } from 'node:crypto';
+import type { HashName } from './key-operations/port.ts';
+
 /**
  * Runs an RSA operation with a given padding, avoiding an overhead in Node.
  *
@@ -5,8 +9,6 @@
  * With cold caches they take longer than an RSA-3072 encryption itself (130 of 210 µs). Node reads `padding` from
  * whatever object it gets, so it is set on the key object for the duration of the call.
  */
-import type { KeyObject } from 'node:crypto';
-
 export function withPadding<T>(key: KeyObject, padding: number, operate: (key: KeyObject) => T): T {
   try {
     return operate(Object.assign(key, { padding }));
@@ -14,3 +16,14 @@ export function withPadding<T>(key: KeyObject, padding: number, operate: (key: K
     Object.assign(key, { padding: undefined });
   }
 }
+
+const hex = (text: string): Buffer => Buffer.from(text, 'hex');
+
+/** The DigestInfo prefixes for making an RSA signature from a precomputed digest (RFC 8017 §9.2 note 1). */
+export const DIGEST_INFO: Readonly<Record<HashName, Buffer>> = {
+  sha1: hex('3021300906052b0e03021a05000414'),
+  sha224: hex('302d300d06096086480165030402040500041c'),
+  sha256: hex('3031300d060960864801650304020105000420'),
+  sha384: hex('3041300d060960864801650304020205000430'),
+  sha512: hex('3051300d060960864801650304020305000440'),
+};

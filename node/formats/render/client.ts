@@ -16,10 +16,8 @@ const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
 export function renderClient(layout: Layout): PrintPages {
   const ipc = ipcClient(layout.renderSocket, tokenFileOf(layout.renderSocket));
   return async (request) => {
-    const sizeBytes = request.pictures.reduce(
-      (sum, { octets }) => sum + octets.length,
-      request.html.length * 3,
-    );
+    const pictureBytes = request.pictures.reduce((sum, { octets }) => sum + octets.length, 0);
+    const sizeBytes = request.html.length * 3 + pictureBytes;
     if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', why: 'too large for a browser' };
     try {
       const result = await ipc.call<PrintResult>('print', request);

@@ -36,7 +36,6 @@ const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' 
   personKey: { type: 'rsa', bits: 3072 },
 };
 
-/** Derives the CA's settings from the host's settings. */
 export function caSettingsOf(settings: Settings): CaSettings {
   const { commonName, organization, country, crlUrl, ocspUrl } = settings.ca;
   return {

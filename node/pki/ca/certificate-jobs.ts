@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -36,12 +35,7 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
 
   async function renew(): Promise<void> {
     if (!(await isLeader('crl'))) return; // Another gateway does it.
-    const meta: CommandMeta = {
-      requestId: randomUUID(),
-      actor: `node/${node}`,
-      reason: 'renewal',
-      atMs: nowMs(),
-    };
+    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
     await renewAuthorities(ports, authority, meta);
     await authority.ensureCrl(meta);
     await renewPeople(ports, authority, models, meta, (address, why) =>

@@ -28,15 +28,11 @@ export function issuerChain(leaf: X509Certificate, others: readonly X509Certific
   return chain;
 }
 
-/** Appends an import event for each certificate that the log does not have yet. `own` is the leaf, with key `keyId`. */
+/** Appends an import event for each certificate that the log does not have yet. `keyId` is the leaf's key. */
 export async function addImportDrafts(
   ledger: Pick<LedgerPort, 'readStream'>,
   drafts: NewEvent[],
-  {
-    own: leaf,
-    above: issuers,
-    keyId,
-  }: { own: X509Certificate; above: readonly X509Certificate[]; keyId: string },
+  { leaf, issuers, keyId }: { leaf: X509Certificate; issuers: readonly X509Certificate[]; keyId: string },
   meta: CommandMeta,
 ): Promise<void> {
   for (const certificate of [leaf, ...issuers]) {

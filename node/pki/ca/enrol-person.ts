@@ -91,11 +91,8 @@ export async function enrolPerson(
     const batchMeta = metaForStep(meta, version);
     const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
-    created ??= await certifyPerson(
-      ports,
-      { authority, profile, ocspUrl, address, keys, present: validKeys },
-      batchMeta,
-    );
+    const toCertify = { authority, profile, ocspUrl, address, keys, validKeys };
+    created ??= await certifyPerson(ports, toCertify, batchMeta);
     const drafts = await draftsFor(ports, created, person, enrolled.events, address, batchMeta);
     if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
       if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
@@ -167,7 +164,7 @@ export interface PersonToCertify {
   /** The keys to certify again, or null to generate new ones. */
   readonly keys: SmimeKeys | null;
   /** Valid keys to keep. Only the post-quantum keys are added. */
-  readonly present: SmimeKeys | null;
+  readonly validKeys: SmimeKeys | null;
 }
 
 interface ToCertify {
@@ -182,7 +179,7 @@ async function certifyPerson(
   person: PersonToCertify,
   meta: CommandMeta,
 ): Promise<CertifiedPerson> {
-  const { present: validKeys, profile } = person;
+  const { validKeys, profile } = person;
   const make = (requested: readonly ToCertify[]) =>
     Promise.all(requested.map((item) => certify(ports, person, item, meta)));
   const classical = await make(validKeys ? [] : classicalOf(person));

@@ -56,13 +56,8 @@ export async function enrolDuePeople(
     const meta = { requestId: randomUUID(), actor, reason: 'external CA', atMs: ports.nowMs() };
     try {
       if (signal.aborted || !(await isActive())) return;
-      const result = await requestFromIssuer(
-        ports,
-        settings,
-        issuer,
-        { address, name, keepsRefusedKey: true },
-        meta,
-      );
+      const person = { address, name, keepsRefusedKey: true };
+      const result = await requestFromIssuer(ports, settings, issuer, person, meta);
       if (result.kind === 'refused')
         log.warn({ address, url, why: result.why }, 'certificate request rejected');
       if (result.kind !== 'waits' || result.why === '') continue;

@@ -196,13 +196,12 @@ async function activateCertificate(ports: IssuerPorts, address: string, meta: Co
   await execute(ports.ledger, personDecider, personStream(address), command, metaForStep(meta, 'use'));
 }
 
-// A certificate from an external issuer that was verified to match the request.
-
-export interface Issued {
+/** A certificate from an external issuer that was verified to match the request. */
+interface Issued {
   readonly kind: 'good';
   readonly own: X509Certificate;
   /** The issuers up to a root, as far as the response included them. */
-  readonly above: readonly X509Certificate[];
+  readonly issuers: readonly X509Certificate[];
 }
 
 /** `certificates` is DER, in any order. `why` is for operators. */
@@ -220,13 +219,13 @@ function readIssued(
   if (isCa(own) || !allowsMailUsage(own, 'sign'))
     return unusable('the issued certificate is not valid for signing email');
   if (own.notAfterMs <= atMs) return unusable('the issued certificate has already expired');
-  return { kind: 'good', own, above: issuerChain(own, all).filter(isCa) };
+  return { kind: 'good', own, issuers: issuerChain(own, all).filter(isCa) };
 }
 
 /** Records the completed request and the certificate atomically. */
 async function recordIssued(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { own, above: issuers }: Issued,
+  { own, issuers }: Issued,
   { address, keyId }: { readonly address: string; readonly keyId: string },
   requestMeta: CommandMeta,
 ): Promise<void> {
@@ -237,6 +236,6 @@ async function recordIssued(
   const { sha256: certificate, notAfterMs: notAfter } = own;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
   const drafts = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportDrafts(ledger, drafts, { own, above: issuers, keyId }, meta);
+  await addImportDrafts(ledger, drafts, { leaf: own, issuers, keyId }, meta);
   await appendWithRetry(ledger, drafts, { stream, version });
 }

@@ -79,10 +79,8 @@ export async function provisionOpenPgpKey(
         continue; // Revoked meanwhile, or another gateway has renewed it.
       }
     }
-    const enrolled = personDecider.decide(
-      { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs },
-      person,
-    );
+    const enrol = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs } as const;
+    const enrolled = personDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
     const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
@@ -187,9 +185,8 @@ async function renewal(
       : { type: 'RecordGeneratedKey', ...recorded };
     const decision = keyRecordDecider.decide(command, keyRecordDecider.zero);
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
-    const stream = eventRef.stream;
     for (const event of decision.events)
-      drafts.push(toNewEvent(keyRecordDecider, stream, event, meta, drafts.length));
+      drafts.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, drafts.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
     if (assigned) {
       const owner = personStream(assigned.address);

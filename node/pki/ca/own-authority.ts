@@ -37,10 +37,10 @@ export async function readAuthority(
   return { facts: state.facts, certificate, state, version: stored.length };
 }
 
-export async function readIssuingCas({
-  ledger,
-}: Pick<CaPorts, 'ledger'>): Promise<{ readonly state: IssuingAuthorities; readonly version: number }> {
-  const stored = await ledger.readStream(ISSUING_STREAM);
+export async function readIssuingCas(
+  ports: Pick<CaPorts, 'ledger'>,
+): Promise<{ readonly state: IssuingAuthorities; readonly version: number }> {
+  const stored = await ports.ledger.readStream(ISSUING_STREAM);
   return { state: foldStream(issuingDecider, stored), version: stored.length };
 }
 
@@ -76,8 +76,7 @@ export function caCertificateUrl(crlUrl: string): string {
   return url.href;
 }
 
-// Caches long CRLs, which are rebuilt from the log.
-
+/** Caches long CRLs, which are rebuilt from the log. */
 const rebuilt = new WeakMap<IssuedCrl, Uint8Array>();
 
 /** The CA's newest CRL in DER, or null before the first. */

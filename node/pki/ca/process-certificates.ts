@@ -11,6 +11,8 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
+import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -20,11 +22,12 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
+import { authoritySigner, issuerFor, issuerUrls, readAuthority } from './own-authority.ts';
 
 const ISSUED_PER_DAY_MAX = 5;
 const POLL_MS = 1_000; // A new gateway offers STARTTLS within a second of its CA being created.
 
-export interface RequestedCertificate {
+interface RequestedCertificate {
   readonly folder: string;
   readonly renewBeforeMs: number;
   /** Whether the existing certificates for the requested key still have the right contents. */
@@ -39,7 +42,7 @@ interface IssuedCertificates {
   readonly chain: readonly X509Certificate[];
 }
 
-export interface RequestPorts {
+interface RequestPorts {
   readonly ports: CaPorts;
   readonly models: ReadModels;
   /** `node/<id>` in the log. */
@@ -49,10 +52,7 @@ export interface RequestPorts {
 }
 
 /** Returns a function that stops the issuer. */
-export function startCertificateIssuer(
-  ports: RequestPorts,
-  requested: readonly RequestedCertificate[],
-): () => void {
+function startCertificateIssuer(ports: RequestPorts, requested: readonly RequestedCertificate[]): () => void {
   const { log, nowMs } = ports;
   const issuedAt = new Map<string, number[]>();
 
@@ -114,10 +114,82 @@ async function issueCertificate(
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }
   const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
-  replaceFile(
-    certificatePath(folder),
-    all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
-    WORLD_READABLE_MODE,
-  );
+  const pem = all.map(({ der }) => new NodeCertificate(der).toString()).join('');
+  replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
   return true;
+}
+
+// Certificates for our own TLS servers. They always name this gateway's host name, whatever a server requests.
+
+const SERVER_VALIDITY_DAYS = 90; // Renewal is automatic, and a short lifetime limits the use of a stolen key.
+const SERVER_RENEW_BEFORE_MS = 30 * DAY_MS; // Covers the longest time that a gateway could be down unnoticed.
+
+export interface ServerCertificatesOptions extends RequestPorts {
+  readonly hostname: string;
+  readonly folders: readonly string[];
+}
+
+/** Returns a function that stops the renewal. */
+export function startServerCertificates(options: ServerCertificatesOptions): () => void {
+  const { ports, hostname, folders, log, nowMs } = options;
+  if (!isHostName(hostname)) {
+    log.warn({ hostname }, 'no STARTTLS certificate issued: invalid host name');
+    return () => {};
+  }
+  const requested = folders.map((folder) => ({
+    folder,
+    renewBeforeMs: SERVER_RENEW_BEFORE_MS,
+    fits: ([certificate]: readonly { readonly der: Uint8Array }[]) =>
+      certificate !== undefined && new NodeCertificate(certificate.der).checkHost(hostname) !== undefined,
+    async issue(publicKey: Uint8Array) {
+      const authority = await issuerFor(ports, 'servers');
+      if (!authority) return null;
+      const { certificate: issuer, facts } = authority;
+      const request = { issuer, hostname, publicKey, validityDays: SERVER_VALIDITY_DAYS, atMs: nowMs() };
+      const certificate = await issueServerCertificate(
+        { ...request, ...issuerUrls(authority) },
+        authoritySigner(ports, authority),
+      );
+      return {
+        certificates: [{ certificate, authorityId: facts.authorityId }],
+        chain: issuer.isSelfIssued ? [] : [issuer],
+      };
+    },
+  }));
+  return startCertificateIssuer(options, requested);
+}
+
+// This gateway's OCSP responder certificates: one from each of our CAs, all for the same key, because a responder must
+// be certified directly by the certificate's issuer (RFC 6960 §4.2.2.2).
+
+const RESPONDER_VALIDITY_DAYS = 30;
+const RESPONDER_RENEW_BEFORE_MS = 15 * DAY_MS; // Covers the longest time that the log could stay read-only unnoticed.
+
+/** Returns a function that stops the renewal. */
+export function startResponderCertificates(options: RequestPorts & { readonly folder: string }): () => void {
+  const { ports, models, node, folder, nowMs } = options;
+  /** Excludes an offline root. */
+  const activeAuthorities = () =>
+    [...models.authorities.authorities()].filter(
+      ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
+    );
+  const responder: RequestedCertificate = {
+    folder,
+    renewBeforeMs: RESPONDER_RENEW_BEFORE_MS,
+    fits: (certificates) => certificates.length >= activeAuthorities().length,
+    async issue(publicKey) {
+      const certificates = [];
+      for (const { facts } of activeAuthorities()) {
+        const authority = await readAuthority(ports, facts.authorityId);
+        if (!authority) continue;
+        const commonName = `OCSP responder of ${node}`;
+        const validity = { validityDays: RESPONDER_VALIDITY_DAYS, atMs: nowMs() };
+        const request = { issuer: authority.certificate, commonName, publicKey, ...validity };
+        const certificate = await issueResponderCertificate(request, authoritySigner(ports, authority));
+        certificates.push({ certificate, authorityId: facts.authorityId });
+      }
+      return certificates.length === 0 ? null : { certificates, chain: [] };
+    },
+  };
+  return startCertificateIssuer(options, [responder]);
 }

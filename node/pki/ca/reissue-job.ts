@@ -44,10 +44,8 @@ export interface ReissuePorts {
 
 type Running = Extract<Reissue, { status: 'running' }>;
 
-/** Performs one unit of work. Returns false if there is nothing to do now. */
-export type ReissueStep = () => Promise<boolean>;
-
-export function reissueStep(ports: ReissuePorts): ReissueStep {
+/** The returned function performs one unit of work, and returns false if there is nothing to do now. */
+export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
   const { ledger, authority, models, feed, nowMs } = ports;
   const attempts = new Map<string, { count: number; why: string }>();
   let begunAt = 0;
@@ -109,12 +107,8 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
         smime && !attempts.has(address) ? keysOf(smime).map(({ certificate }) => certificate) : [],
       );
       const known = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
-      await revokeMany(
-        ports.ca,
-        known.filter(({ status }) => status === 'known'),
-        plan.reason,
-        meta(),
-      );
+      const unrevoked = known.filter(({ status }) => status === 'known');
+      await revokeMany(ports.ca, unrevoked, plan.reason, meta());
     }
     if (plan.perMinute === null) return;
     await ports.wait(Math.max(0, (batch.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));

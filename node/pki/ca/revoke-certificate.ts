@@ -33,10 +33,8 @@ export async function revokeCertificate(
   for (let attempt = 0; ; attempt++) {
     const stored = await ports.ledger.readStream(stream);
     const certificate = foldStream(certificateDecider, stored);
-    const decision = certificateDecider.decide(
-      { type: 'RevokeCertificate', reason, at: meta.atMs },
-      certificate,
-    );
+    const revoke = { type: 'RevokeCertificate', reason, at: meta.atMs } as const;
+    const decision = certificateDecider.decide(revoke, certificate);
     if (decision.kind === 'refused') return decision;
     if (decision.events.length === 0 || certificate.status === 'absent') return { kind: 'done' };
     const drafts = decision.events.map((event, i) => toNewEvent(certificateDecider, stream, event, meta, i));

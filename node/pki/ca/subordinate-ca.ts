@@ -72,7 +72,7 @@ export async function installAuthority(
     const why = 'None of these certificates matches the key of a CSR from this gateway.';
     return { kind: 'refused', why };
   }
-  const { own: caCertificate, waiting } = found;
+  const { caCertificate, waiting } = found;
   const issuers = issuerChain(caCertificate, certificates);
   const violations = externalCaViolations(caCertificate, issuers[0] ?? null, meta.atMs);
   if (violations.length > 0)
@@ -100,7 +100,7 @@ export async function installAuthority(
     toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
     toNewEvent(authorityDecider, authorityStream(authorityId), created, meta, 1),
   ];
-  await addImportDrafts(ports.ledger, drafts, { own: caCertificate, above: issuers, keyId }, meta);
+  await addImportDrafts(ports.ledger, drafts, { leaf: caCertificate, issuers, keyId }, meta);
   await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }
@@ -108,10 +108,10 @@ export async function installAuthority(
 function matchRequest(
   requests: readonly AuthorityRequest[],
   certificates: readonly X509Certificate[],
-): { own: X509Certificate; waiting: AuthorityRequest } | null {
+): { caCertificate: X509Certificate; waiting: AuthorityRequest } | null {
   for (const waiting of requests) {
     const caCertificate = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
-    if (caCertificate) return { own: caCertificate, waiting };
+    if (caCertificate) return { caCertificate, waiting };
   }
   return null;
 }

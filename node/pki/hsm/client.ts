@@ -28,10 +28,7 @@ function clientFor<Port>(
   return { ...Object.fromEntries(methods), close };
 }
 
-export function hsmClient(
-  layout: Layout,
-  restartWaitMs: number = RESTART_WAIT_MS,
-): HsmPort & { close(): void } {
+export function hsmClient(layout: Layout, restartWaitMs = RESTART_WAIT_MS): HsmPort & { close(): void } {
   return clientFor<HsmPort>(REQUESTS, retryingClient(layout.hsmSocket, restartWaitMs, unavailable));
 }
 

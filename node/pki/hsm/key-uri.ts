@@ -36,15 +36,9 @@ export function parseKeyUri(uri: string): KeyName {
   }
   const id = attributes.get('id');
   const object = attributes.get('object')?.toString();
-  if (
-    (id === undefined && object === undefined) ||
-    (attributes.get('type')?.toString() ?? 'private') !== 'private'
-  )
-    throw malformed();
-  return {
-    ...(id && { id }),
-    ...(object !== undefined && { object }),
-  };
+  const type = attributes.get('type')?.toString() ?? 'private';
+  if ((id === undefined && object === undefined) || type !== 'private') throw malformed();
+  return { ...(id && { id }), ...(object !== undefined && { object }) };
 }
 
 const unescaped = (text: string): Buffer =>

@@ -28,7 +28,6 @@ export type LookupResult =
       readonly isIsolated?: true;
     };
 
-/** The parameters of one lookup. */
 export interface LookupRequest {
   readonly fetch: FetchPort;
   /** Canonical. */
@@ -43,9 +42,8 @@ export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
 export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };
 
-export const openPgpFile = (bytes: Uint8Array): LookupResult => {
-  return bytes.length === 0 ? NOT_FOUND : { kind: 'answered', found: { certificates: [], openPgp: [bytes] } };
-};
+export const openPgpFile = (bytes: Uint8Array): LookupResult =>
+  bytes.length === 0 ? NOT_FOUND : { kind: 'answered', found: { certificates: [], openPgp: [bytes] } };
 
 export function failed({ kind, detail }: FetchFailure): LookupResult {
   return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', why: detail };

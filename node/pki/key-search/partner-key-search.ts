@@ -240,11 +240,8 @@ function remember<T>(all: Map<string, T>, key: string, value: T): void {
   if (all.size > ENTRIES_MAX) all.delete(all.keys().next().value as string);
 }
 
-function hasKeys(response: LookupResult): boolean {
-  return (
-    response.kind === 'answered' && response.found.certificates.length + response.found.openPgp.length > 0
-  );
-}
+const hasKeys = (response: LookupResult): boolean =>
+  response.kind === 'answered' && response.found.certificates.length + response.found.openPgp.length > 0;
 
 function digestOf(response: LookupResult): string {
   if (response.kind !== 'answered') return '';

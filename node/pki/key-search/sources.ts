@@ -1,6 +1,6 @@
 /** Queries one key source using its protocol. Never rejects for network errors. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -166,11 +166,7 @@ const NAME_OCTETS = 28; // RFC 7929 §3, RFC 8162 §3: a label has at most 63 ch
 async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
   const { local, domain } = splitAddress(address);
   // The RFCs preserve case, but in practice records are published for lower-case names.
-  const name = createHash('sha256')
-    .update(local.toLowerCase())
-    .digest()
-    .subarray(0, NAME_OCTETS)
-    .toString('hex');
+  const name = hash('sha256', local.toLowerCase(), 'buffer').subarray(0, NAME_OCTETS).toString('hex');
   const send = (type: number, label: string): Promise<DnsResult> =>
     fetch.askDns({ type, name: `${name}.${label}.${domain}`, timeoutMs });
   const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, '_openpgpkey'), send(SMIMEA, '_smimecert')]);
@@ -223,13 +219,8 @@ async function queryLdap(
   const base = await baseOf(directory.base, common, fetch);
   if (typeof base !== 'string') return failed(base);
   const filter = (directory.filter || DEFAULT_FILTER).replaceAll('%a', () => escapeFilterValue(address));
-  const response = await fetch.searchDirectory({
-    ...common,
-    base,
-    scope: 'sub',
-    filter,
-    attributes: ATTRIBUTES,
-  });
+  const search = { ...common, base, scope: 'sub', filter, attributes: ATTRIBUTES } as const;
+  const response = await fetch.searchDirectory(search);
   if (response.kind !== 'ok') return failed(response);
   const values = (names: readonly string[]): Uint8Array[] =>
     response.entries.flatMap(({ attributes }: DirectoryEntry) =>

@@ -45,11 +45,7 @@ async function firstFound(
     reasons.push(found.why);
     unchecked ??= found.unchecked;
   }
-  return {
-    found: null,
-    why: reasonList(uniqueReasons(reasons)),
-    ...(unchecked !== undefined && { unchecked }),
-  };
+  return { found: null, why: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
 }
 
 function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
@@ -105,10 +101,8 @@ export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number
       if (known.status === 'trusted' && isIn(byAddress, known)) return [];
       return [{ ...known, status: 'trusted', importedAtMs: since }];
     });
-    return encryptionKey(
-      [...byAddress.filter((item) => !isIn(fromAssignments, item)), ...fromAssignments],
-      nowMs,
-    );
+    const others = byAddress.filter((item) => !isIn(fromAssignments, item));
+    return encryptionKey([...others, ...fromAssignments], nowMs);
   });
 }
 
@@ -149,11 +143,8 @@ export async function encryptionCertificate(
     reason(`unusable.${isUnchecked(u) ? 'unchecked' : u.why}`, { id: u.candidate.id.slice(0, 16) }),
   );
   const first = choice.unfit.find(isUnchecked);
-  return {
-    found: null,
-    why: reasonList(reasons),
-    ...(first && { unchecked: unknown.get(first.candidate.id) }),
-  };
+  const unchecked = first && { unchecked: unknown.get(first.candidate.id) };
+  return { found: null, why: reasonList(reasons), ...unchecked };
 }
 
 function candidateOf(certificate: KnownCertificate): Candidate {

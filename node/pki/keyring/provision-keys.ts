@@ -41,13 +41,9 @@ export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
       reason: 'first message to be signed',
       atMs: ports.nowMs(),
     };
-    if (method === 'smime') await ports.authority.enrol({ address, name, atFirstNeed: true }, meta);
-    else
-      await provisionOpenPgpKey(
-        ports,
-        { address, name, language: domain.settings.language, atFirstNeed: true },
-        meta,
-      );
+    const request = { address, name, atFirstNeed: true };
+    if (method === 'smime') await ports.authority.enrol(request, meta);
+    else await provisionOpenPgpKey(ports, { ...request, language: domain.settings.language }, meta);
     const { position } = await ports.ledger.head();
     await ports.feed.reached(position);
   }

@@ -38,7 +38,7 @@ export interface ForwardedOperationsPort {
   operateFor(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
 }
 
-/** The request from `keys` to the local `peer` (`hsmKeyRef`). One of `gateways` performs it, or any other gateway if null. */
+/** The request from `keys` to the local `peer` (`residentKey`). One of `gateways` performs it, or any other gateway if null. */
 export interface ForwardRequest {
   readonly gateways: readonly string[] | null;
   readonly operation: HsmOperation;

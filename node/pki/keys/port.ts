@@ -34,7 +34,6 @@ export interface GeneratedKey {
   readonly secret: SealedSecret;
 }
 
-/** The data for a new HSM key's record. */
 export interface GeneratedHsmKey {
   readonly keyId: string;
   /** SubjectPublicKeyInfo, DER. */
@@ -195,8 +194,6 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     tbs: Uint8Array;
   }): Promise<Uint8Array>;
 }
-
-// Sealed secrets in events: private keys and passwords.
 
 /** Names the event that will carry a sealed secret; bound as additional data, so it cannot be moved to another event. */
 export interface SecretEventRef {

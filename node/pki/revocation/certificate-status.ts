@@ -233,14 +233,10 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
       const certificates = path.map((der) => readCertificate(der));
       const anchor = certificates.at(-1);
       if (!anchor) return [];
-      const extraCertificates = others.flatMap(parseOrSkip);
+      const common = { anchor, others: others.flatMap(parseOrSkip) };
       const statuses = certificates.slice(0, -1).map((certificate, index) => {
         const issuer = certificates[index + 1] ?? anchor;
-        return certificateStatus(
-          ports,
-          { certificate, issuer, anchor, others: extraCertificates },
-          timeoutMs,
-        );
+        return certificateStatus(ports, { certificate, issuer, ...common }, timeoutMs);
       });
       return Promise.all(statuses);
     },

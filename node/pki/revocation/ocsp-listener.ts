@@ -14,11 +14,11 @@ type OcspHandler = (request: Uint8Array) => Promise<OcspReply>;
 
 export async function ocspListener(
   { address, port }: { readonly address: string; readonly port: number },
-  result: OcspHandler,
+  reply: OcspHandler,
   log: Log,
 ): Promise<{ close(): Promise<void> }> {
   const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
-    respond(request, response, result).catch((error: Error) => {
+    respond(request, response, reply).catch((error: Error) => {
       log.error({ error: error.message }, 'could not answer an OCSP request');
       if (!response.headersSent) response.writeHead(500);
       response.end();

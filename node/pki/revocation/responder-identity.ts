@@ -1,6 +1,6 @@
 /**
  * The OCSP responder's identity: its own key, and a certificate for it from each of our CAs
- * (node/pki/ca/responder-certificates.ts). They are requested on the first OCSP query, which most gateways never get.
+ * (node/pki/ca/process-certificates.ts). They are requested on the first OCSP query, which most gateways never get.
  */
 import { createPrivateKey } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';

@@ -2,7 +2,7 @@
  * A TLS server's key and its certificate from our own CA, in a folder owned by the serving process.
  *
  * The process generates `key.pem`, which it never shares, and writes the public key to `public.pem` as its request.
- * `protect` responds with `certificate.pem` (node/pki/ca/server-certificates.ts), and deletes `public.pem` when a new
+ * `protect` responds with `certificate.pem` (node/pki/ca/process-certificates.ts), and deletes `public.pem` when a new
  * key is needed: before expiry or after revocation. A certificate that does not match the key is ignored.
  */
 
@@ -38,11 +38,8 @@ function makeKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   replaceFile(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
   // Written last, so that its private key always exists.
-  replaceFile(
-    publicKeyPath(folder),
-    publicKey.export({ type: 'spki', format: 'pem' }).toString(),
-    WORLD_READABLE_MODE,
-  );
+  const publicPem = publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  replaceFile(publicKeyPath(folder), publicPem, WORLD_READABLE_MODE);
 }
 
 /** Also returns null if the file equals `previous`, since parsing it twice a second would be most of an idle process's work. */
@@ -73,10 +70,8 @@ export function followCertificate(
       previous = found.cert;
       onCertificate(found);
     } catch (error) {
-      log.error(
-        { error: (error as Error).message },
-        'could not read the TLS certificate from the internal CA',
-      );
+      const { message } = error as Error;
+      log.error({ error: message }, 'could not read the TLS certificate from the internal CA');
     }
   };
   poll();

@@ -94,8 +94,7 @@ async function fromOwnCa(folder: string, log: Log): Promise<ListenerCertificate>
   }
 }
 
-// The TLS servers for which `sealgate.yaml` can name PEM files.
-
+/** The TLS servers for which `sealgate.yaml` can name PEM files. */
 export const TLS_SECTIONS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
 
 class CertificateFileError extends SettingsError {
@@ -124,7 +123,7 @@ export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
 }
 
 /**
- * Returns null if no files are configured, and `known` without validating it again if the files are unchanged. Throws
+ * Returns null if no files are configured, and `current` without validating it again if the files are unchanged. Throws
  * SettingsError.
  */
 export function configuredCertificate(
@@ -153,18 +152,14 @@ export function configuredCertificate(
   const cert = read('tlsCertificate', tlsCertificate);
   const key = read('tlsKey', tlsKey);
   if (current?.cert.toString() === cert && current.key.toString() === key) return current;
-  if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert))
-    refuse(
-      'tlsCertificate',
-      tlsCertificate,
-      `holds ${/PRIVATE KEY-----/.test(cert) ? 'a key and ' : ''}no certificate`,
-    );
-  if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key))
-    refuse(
-      'tlsKey',
-      tlsKey,
-      `holds ${/CERTIFICATE-----/.test(key) ? 'a certificate and ' : ''}no private key`,
-    );
+  if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert)) {
+    const found = /PRIVATE KEY-----/.test(cert) ? 'a key and ' : '';
+    refuse('tlsCertificate', tlsCertificate, `holds ${found}no certificate`);
+  }
+  if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key)) {
+    const found = /CERTIFICATE-----/.test(key) ? 'a certificate and ' : '';
+    refuse('tlsKey', tlsKey, `holds ${found}no private key`);
+  }
   if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(key))
     refuse('tlsKey', tlsKey, 'is password-protected: remove the password with openssl pkey');
   if (!keyMatches(cert, key)) refuse('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);

@@ -28,20 +28,19 @@ export async function makeTlsIdentity(name: string, atMs: number): Promise<TlsId
   const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
   const root = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const common = { validityDays: VALIDITY_DAYS, atMs };
-  const authority = { commonName: name, publicKey: spkiOf(root.publicKey), ...common };
-  const issuer = await issueNodeAuthority(authority, signerOf(root.privateKey));
+  const common = { commonName: name, validityDays: VALIDITY_DAYS, atMs };
+  const signer = signerOf(root.privateKey);
+  const issuer = await issueNodeAuthority({ ...common, publicKey: spkiOf(root.publicKey) }, signer);
   const certificate = await issueNodeCertificate(
     {
+      ...common,
       issuer,
-      commonName: name,
       hosts: [],
       uris: [],
       usages: ['server', 'client'],
       publicKey: spkiOf(own.publicKey),
-      ...common,
     },
-    signerOf(root.privateKey),
+    signer,
   );
   return {
     certificate: new X509Certificate(certificate.der).toString(),

@@ -109,9 +109,7 @@ export function certificateValidator(
     const result = recordedVerdict(models.certificates.get(request.leaf.sha256), request.provenAtMs);
     const isByPath = request.below !== undefined && result === 'trusted';
     const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
-    if (recorded !== 'by-path' && recorded !== 'trusted') {
-      return noPath(recorded);
-    }
+    if (recorded !== 'by-path' && recorded !== 'trusted') return noPath(recorded);
     const key = `${recorded}|${keyOf(request)}`;
     const known = verdicts.get(key);
     if (known && known.untilMs > nowMs()) return known;
@@ -158,23 +156,18 @@ export function certificateValidator(
     };
     const request = { ...constraints, intermediates: knownAuthorities(suppliedCertificates) };
     const problems: string[] = [];
-    const others = [
-      ...suppliedCertificates,
-      ...(await missingIssuers(leaf, request, (item) => issuersOf(item, problems))),
-    ];
+    const fetched = await missingIssuers(leaf, request, (item) => issuersOf(item, problems));
+    const others = [...suppliedCertificates, ...fetched];
     const intermediates = knownAuthorities(others);
     const statuses: CertificateStatus[] = [];
-    const verdict = await pathVerdict(
-      pathsOf(leaf, { ...constraints, intermediates }),
-      provenAtMs,
-      async (path) => {
-        const pathStatuses = await noStatusCache.statusOf(path, () =>
-          validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
-        );
-        statuses.push(...pathStatuses);
-        return pathStatuses;
-      },
-    );
+    const paths = pathsOf(leaf, { ...constraints, intermediates });
+    const verdict = await pathVerdict(paths, provenAtMs, async (path) => {
+      const pathStatuses = await noStatusCache.statusOf(path, () =>
+        validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
+      );
+      statuses.push(...pathStatuses);
+      return pathStatuses;
+    });
     if (verdict.problem === 'not-trusted' && usage === 'sign' && !allowedAnchors)
       onUntrusted(leaf, topOfChain(leaf, intermediates));
     const [issuerProblem] = verdict.problem === 'not-trusted' ? problems : [];

@@ -231,7 +231,7 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
 const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
 
 async function readRoots(file: string) {
-  const { certificatesInFile } = await import('#node/formats/crypto/certificate-file.ts');
+  const { certificatesInFile } = await import('#node/formats/crypto/key-file.ts');
   const roots = certificatesInFile(readFileSync(file));
   if (roots.length === 0) throw new UsageError(`--stamp-roots: ${file} contains no certificate`);
   return roots;

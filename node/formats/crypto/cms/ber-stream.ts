@@ -60,7 +60,7 @@ export class BerStream {
   leave(): void {
     if (this.peek !== null) throw new Asn1Error('malformed', 'trailing data after the last element');
     const container = this.#containers.pop();
-    if (container?.end === null) this.#skip(2);
+    if (container?.end === null) this.#position += 2;
   }
 
   /** Copies one whole element. Throws `too-large` if it exceeds `bytesMax`. */
@@ -144,10 +144,8 @@ export class BerStream {
     const found = this.peek;
     if (found !== tag) {
       const text = found === null ? 'nothing' : `0x${found.toString(16)}`;
-      throw new Asn1Error(
-        found === null ? 'truncated' : 'malformed',
-        `expected tag 0x${tag.toString(16)}, found ${text}`,
-      );
+      const code = found === null ? 'truncated' : 'malformed';
+      throw new Asn1Error(code, `expected tag 0x${tag.toString(16)}, found ${text}`);
     }
     return this.#header();
   }
@@ -194,10 +192,6 @@ export class BerStream {
       this.#chunk = rest.length === 0 ? next.value : Buffer.concat([rest, next.value]);
     }
     return true;
-  }
-
-  #skip(count: number): void {
-    this.#position += count;
   }
 
   /** Copies the next `count` octets. */

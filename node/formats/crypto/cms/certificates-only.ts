@@ -14,12 +14,7 @@ const CERTIFICATES = 0xa0; // [0] IMPLICIT
 
 /** `certificates` are DER. Their order is preserved, because some programs assume that the first is the owner's. */
 export function certificatesOnly(certificates: readonly Uint8Array[]): Buffer {
-  const content = sequence(
-    integer(1),
-    set(),
-    sequence(oid(OID.data)),
-    tlv(CERTIFICATES, ...certificates),
-    set(),
-  );
+  const noContent = sequence(oid(OID.data));
+  const content = sequence(integer(1), set(), noContent, tlv(CERTIFICATES, ...certificates), set());
   return encodeDer(sequence(oid(OID.signedData), explicit(0, content)));
 }

@@ -71,12 +71,8 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
   if (extension !== null) {
     const [key, nonce] = [randomBytes(extension.keyBytes), randomBytes(extension.nonceBytes)];
     const identifier = algorithm(extension.oid, octetString(nonce));
-    return {
-      key,
-      authenticated: extension.authenticated,
-      identifier,
-      begin: () => extension.encrypt(key, nonce),
-    };
+    const begin = (): Cipheriv => extension.encrypt(key, nonce);
+    return { key, authenticated: extension.authenticated, identifier, begin };
   }
   const { oid, keyBytes } = byCipher.get(cipher) as CipherSpec;
   const authenticated = cipher.endsWith('gcm');

@@ -38,12 +38,9 @@ export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
   const known = keyIds.get(certificate);
   if (known) return known;
   const { spki, extensions } = certificate;
+  const declared = extensions.subjectKeyId ? [extensions.subjectKeyId] : [];
   const computed = [spki, keyBitsOf(spki)].map((octets) => createHash('sha1').update(octets).digest());
-  const all = [
-    ...(extensions.subjectKeyId ? [extensions.subjectKeyId] : []),
-    ...computed,
-    keyIdentifier(spki),
-  ];
+  const all = [...declared, ...computed, keyIdentifier(spki)];
   keyIds.set(certificate, all);
   return all;
 }

@@ -79,11 +79,8 @@ export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: 
     identifier: algorithm(oid, wrapIdentifier),
     wrap: (sharedSecret, contentKey) => {
       const info = sharedInfo(wrapIdentifier, null, keyBytes);
-      const wrapping = createCipheriv(
-        cipher,
-        derive(SCHEMES[oid] as Scheme, sharedSecret, info, keyBytes),
-        WRAP_IV,
-      );
+      const key = derive(SCHEMES[oid] as Scheme, sharedSecret, info, keyBytes);
+      const wrapping = createCipheriv(cipher, key, WRAP_IV);
       return Buffer.concat([wrapping.update(contentKey), wrapping.final()]);
     },
   };
@@ -93,11 +90,7 @@ export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: 
 export interface ReceivedAgreement {
   readonly text: string;
   /** Returns null if the wrapped key fails its integrity check. */
-  readonly unwrap: (
-    sharedSecret: Uint8Array,
-    wrapped: Uint8Array,
-    userKeying: Uint8Array | null,
-  ) => Buffer | null;
+  unwrap(sharedSecret: Uint8Array, wrapped: Uint8Array, userKeying: Uint8Array | null): Buffer | null;
 }
 
 /** Null for an unknown scheme or wrap. Throws Asn1Error. */

@@ -14,12 +14,7 @@ import type { HashName, KeyTransport } from '../key-operations/port.ts';
 import { digestByName, digestOf } from './digest-algorithm.ts';
 
 /** For sending. OAEP uses the same hash for label and mask, as all real clients do. */
-export type SendTransport =
-  | 'rsa-pkcs1'
-  | 'rsa-oaep-sha1'
-  | 'rsa-oaep-sha256'
-  | 'rsa-oaep-sha384'
-  | 'rsa-oaep-sha512';
+export type SendTransport = 'rsa-pkcs1' | `rsa-oaep-${Exclude<HashName, 'sha224'>}`;
 
 export function oaepHashOf(transport: SendTransport): HashName | null {
   return transport === 'rsa-pkcs1' ? null : (transport.slice('rsa-oaep-'.length) as HashName);

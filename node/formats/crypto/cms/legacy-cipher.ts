@@ -90,13 +90,8 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
       const padding = lastBlock.at(-1) ?? 0;
       const isValid = padding >= 1 && padding <= RC2_BLOCK_BYTES && lastBlock.length === RC2_BLOCK_BYTES;
       const end = lastBlock.length - padding;
-      if (
-        !isValid ||
-        size % RC2_BLOCK_BYTES !== 0 ||
-        lastBlock.subarray(end).some((byte) => byte !== padding)
-      ) {
-        throw new Error('wrong padding');
-      }
+      if (!isValid || size % RC2_BLOCK_BYTES !== 0) throw new Error('wrong padding');
+      if (lastBlock.subarray(end).some((byte) => byte !== padding)) throw new Error('wrong padding');
       return lastBlock.subarray(0, end);
     },
   };

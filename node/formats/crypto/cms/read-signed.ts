@@ -159,7 +159,7 @@ function readSets(stream: BerStream, parsed: Parsed): void {
 }
 
 function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
-  const { signerInfos, digests } = parsed;
+  const { signerInfos, digests, contentType } = parsed;
   if (source.detached !== undefined && signerInfos.length === 1) {
     hashDetached(source.detached, digests, (signerInfos[0] as SignerInfo).digestAlgorithm.oid);
   }
@@ -170,19 +170,11 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   return signerInfos.map((signer) => {
     const certificate = certificateOf(signer.name, includedCertificates, source);
     const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
-    const keyPreference = signer.signed?.encryptionKey ?? null;
-    const encryptionCertificate =
-      keyPreference === null
-        ? null
-        : (includedCertificates.find((item) => matchesIdentifier(item, keyPreference)) ?? null);
-    return verifySigner({
-      signer,
-      certificate,
-      encryptionCertificate,
-      digest,
-      contentType: parsed.contentType,
-      only,
-    });
+    const keyPreference = signer.signed?.encryptionKey;
+    const preferred =
+      keyPreference && includedCertificates.find((item) => matchesIdentifier(item, keyPreference));
+    const encryptionCertificate = preferred ?? null;
+    return verifySigner({ signer, certificate, encryptionCertificate, digest, contentType, only });
   });
 }
 

@@ -93,10 +93,8 @@ function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
 /** RFC 5652 §6.2.2, RFC 5753 §3.1.1, RFC 8418 §3.1: an ephemeral key for each recipient; [1] IMPLICIT. */
 function keyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
   const ephemeral = ephemeralFor(key);
-  const agreement = sendAgreement(
-    key.asymmetricKeyType === 'x25519' ? 'x25519' : curveHash(key),
-    contentKey.length,
-  );
+  const kind = key.asymmetricKeyType === 'x25519' ? 'x25519' : curveHash(key);
+  const agreement = sendAgreement(kind, contentKey.length);
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
   const keyId = keyIdOf(recipient);
   const name =

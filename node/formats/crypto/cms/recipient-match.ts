@@ -75,14 +75,12 @@ function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | n
   const ciphertext = fields.octets();
   fields.finish();
   if (transport === null) return unsupported(key);
+  const { keyId } = key;
   return {
     key,
     text: transportText(transport),
     contentKey: (port, lengthBytes) =>
-      unwrapOrRandom(
-        () => port.unwrapRsa({ keyId: key.keyId, transport, ciphertext, lengthBytes }),
-        lengthBytes,
-      ),
+      unwrapOrRandom(() => port.unwrapRsa({ keyId, transport, ciphertext, lengthBytes }), lengthBytes),
   };
 }
 
@@ -94,14 +92,12 @@ function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch
   if (key === null) return null;
   const { ciphertext, unwrap, text } = info;
   if (unwrap === null) return unsupported(key);
+  const { keyId } = key;
   return {
     key,
     text,
     contentKey: (port, lengthBytes) =>
-      unwrapOrRandom(
-        async () => unwrap(await port.decapsulate({ keyId: key.keyId, ciphertext })),
-        lengthBytes,
-      ),
+      unwrapOrRandom(async () => unwrap(await port.decapsulate({ keyId, ciphertext })), lengthBytes),
   };
 }
 

@@ -41,23 +41,18 @@ export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIden
 export function knownCapability(nameOrOid: string): AlgorithmIdentifier | null {
   const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
-  return (
-    [...list(...oaep), ...all].find((item) => [item.oid, capabilityText(item)].includes(nameOrOid)) ?? null
-  );
+  const known = [...list(...oaep), ...all];
+  return known.find((item) => [item.oid, capabilityText(item)].includes(nameOrOid)) ?? null;
 }
 
 /** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`, or the object identifier if it has no known name. */
 export function capabilityText(capability: AlgorithmIdentifier): string {
-  if (capability.oid === OID.rsaOaep) {
+  const { oid } = capability;
+  if (oid === OID.rsaOaep) {
     const transport = transportForCapability(capability);
     return transport === null ? 'RSA-OAEP' : `RSA-OAEP with SHA-${transport.replace('rsa-oaep-sha', '')}`;
   }
-  return (
-    CIPHERS.get(capability.oid) ??
-    addedCipher(capability.oid)?.name ??
-    oidName(capability.oid) ??
-    capability.oid
-  );
+  return CIPHERS.get(oid) ?? addedCipher(oid)?.name ?? oidName(oid) ?? oid;
 }
 
 const CIPHERS = new Map<string, string>([

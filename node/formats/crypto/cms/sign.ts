@@ -95,12 +95,8 @@ export function micalgOf(scheme: SignatureScheme): string {
 export async function signDetached(content: Iterable<Uint8Array>, request: SignRequest): Promise<Buffer> {
   const contentType = request.contentType ?? OID.data;
   const signerInfos = await signContent(content, contentType, request);
-  const body = [
-    ...versionAndDigests(request),
-    sequence(oid(contentType)),
-    certificateSet(request),
-    signerInfos,
-  ];
+  const contentInfo = sequence(oid(contentType));
+  const body = [...versionAndDigests(request), contentInfo, certificateSet(request), signerInfos];
   return encodeDer(sequence(oid(OID.signedData), explicit(0, sequence(...body))));
 }
 

@@ -20,6 +20,7 @@ import { enums } from 'openpgp';
 const VERSION = 2;
 const SALT_BYTES = 32;
 const TAG_BYTES = 16;
+const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
 const HEAD_BYTES = 4; // version, cipher, mode, chunk size
 const CHUNK_OCTET = 12; // 256 KiB; all programs take up to 4 MiB (§5.13.2).
 const CHUNK_OCTET_MAX = 16;
@@ -93,13 +94,8 @@ export function encryptAead(
   const context = deriveContext(head, salt, sessionKey);
   const pieces: Buffer[] = [head, salt];
   const seal = (index: number, chunk: Uint8Array, info: Buffer): void => {
-    const options = { authTagLength: TAG_BYTES };
-    const encryptor = createCipheriv(
-      context.cipher as 'aes-256-ocb',
-      context.key,
-      context.nonce(index),
-      options,
-    );
+    const nonce = context.nonce(index);
+    const encryptor = createCipheriv(context.cipher as 'aes-256-ocb', context.key, nonce, CIPHER_OPTIONS);
     encryptor.setAAD(info, { plaintextLength: chunk.length });
     pieces.push(encryptor.update(chunk), encryptor.final(), encryptor.getAuthTag());
   };
@@ -125,13 +121,8 @@ export function decryptAead(body: Uint8Array, sessionKey: Uint8Array): Buffer {
   const open = (index: number, sealed: Uint8Array, info: Buffer): Buffer => {
     const split = sealed.length - TAG_BYTES;
     if (split < 0) throw new Error('chunk cut off');
-    const options = { authTagLength: TAG_BYTES };
-    const decryptor = createDecipheriv(
-      context.cipher as 'aes-256-ocb',
-      context.key,
-      context.nonce(index),
-      options,
-    );
+    const nonce = context.nonce(index);
+    const decryptor = createDecipheriv(context.cipher as 'aes-256-ocb', context.key, nonce, CIPHER_OPTIONS);
     decryptor.setAAD(info, { plaintextLength: split }).setAuthTag(sealed.subarray(split));
     return Buffer.concat([decryptor.update(sealed.subarray(0, split)), decryptor.final()]);
   };

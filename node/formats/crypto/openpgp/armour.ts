@@ -22,9 +22,8 @@ const BLOCKS_MAX = 10_000; // Allows for a bulk import. The operator must split 
 const BEGIN = /^-----BEGIN PGP ([A-Z ,/0-9]{1,40})-----[ \t]*\r?$/gm;
 
 export function isArmoured(bytes: Uint8Array): boolean {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, 4096)).includes(
-    '-----BEGIN PGP ',
-  );
+  const head = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, 4096));
+  return head.includes('-----BEGIN PGP ');
 }
 
 /** Returns all blocks in order. Throws `malformed` for an unterminated block. */

@@ -37,13 +37,10 @@ export async function certifiedKey(
   // The key may have just been created on a clock that is ahead, and a certification must not predate it.
   const chosen = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
   const valid = new Set<string>();
+  const date = validationTime(chosen.atMs);
   for (const user of key.users) {
     const text = user.userID?.userID;
-    if (
-      text !== undefined &&
-      (await user.verify(validationTime(chosen.atMs), LENIENT_CONFIG).catch(() => null))
-    )
-      valid.add(text);
+    if (text !== undefined && (await user.verify(date, LENIENT_CONFIG).catch(() => null))) valid.add(text);
   }
   const parts = keyParts(publicKey);
   const [primary] = parts;

@@ -13,8 +13,8 @@ import { cachedPerMinute, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { type SessionKey, sessionKeyPacket } from './session-key-packet.ts';
+import { chooseSigner, literalPacket, signedMessage } from './sign.ts';
 import type { OpenPgpSigner } from './signature-packet.ts';
-import { chooseSigner, literalPacket, signedMessage } from './signer.ts';
 
 /** Plaintext, packets, ciphertext and armour are all in memory at once, about five times this size. A 50 MB message fits. */
 export const MESSAGE_BYTES_MAX = 72 * 1024 * 1024;
@@ -60,10 +60,8 @@ export async function encryptOpenPgp(request: EncryptionRequest): Promise<Encryp
     : [literalPacket(content)];
   packets.push(encryptedData(plain, sessionKey));
   sessionKey.data.fill(0);
-  const names = [
-    contentCipherName(suite.name, suite.aead).name,
-    ...recipientKeys.map(({ algorithm }) => algorithm),
-  ];
+  const cipherName = contentCipherName(suite.name, suite.aead).name;
+  const names = [cipherName, ...recipientKeys.map(({ algorithm }) => algorithm)];
   return {
     message: writeArmour('MESSAGE', Buffer.concat(packets), suite.aead === null),
     algorithms: [...new Set(names)],
@@ -140,11 +138,8 @@ function encryptedData(plain: readonly Buffer[], { data, cipher, aead }: Session
   const random = randomBytes(BLOCK_BYTES);
   const hashed = [random, random.subarray(-2), ...plain, Buffer.from([0xc0 | TAG.mdc, 20])];
   const digest = hashed.reduce((hash, piece) => hash.update(piece), createHash('sha1')).digest();
-  const encryptor = createCipheriv(
-    `aes-${data.length * 8}-cfb`,
-    createSecretKey(data),
-    Buffer.alloc(BLOCK_BYTES),
-  );
+  const iv = Buffer.alloc(BLOCK_BYTES);
+  const encryptor = createCipheriv(`aes-${data.length * 8}-cfb`, createSecretKey(data), iv);
   return packet(TAG.seipd, Buffer.from([1]), ...[...hashed, digest].map((piece) => encryptor.update(piece)));
 }
 

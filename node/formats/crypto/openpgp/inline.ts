@@ -89,13 +89,8 @@ async function openBlock(
     const result = await openOpenPgp({ ...request, message: text });
     const layers = result.layers.map((layer) => (layer.kind === 'signed' ? { ...layer, whole } : layer));
     if (result.kind === 'not-opened') return { kind: 'not-opened', text, layers };
-    return {
-      kind: 'opened',
-      content: result.content,
-      fileName: result.fileName,
-      charset: charsetOf(text),
-      layers,
-    };
+    const { content, fileName } = result;
+    return { kind: 'opened', content, fileName, charset: charsetOf(text), layers };
   }
   const signed = readCleartext(text.toString('latin1'));
   const { findSigners, atMs } = request;
@@ -107,12 +102,8 @@ async function openBlock(
     whole,
   });
   if (!signed) return { kind: 'not-opened', text, layers: [layer] };
-  return {
-    kind: 'opened',
-    content: Buffer.from(`${signed.signedText}\r\n`, 'latin1'),
-    charset: null,
-    layers: [layer],
-  };
+  const content = Buffer.from(`${signed.signedText}\r\n`, 'latin1');
+  return { kind: 'opened', content, charset: null, layers: [layer] };
 }
 
 function charsetOf(block: Buffer): string | null {

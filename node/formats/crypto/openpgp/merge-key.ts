@@ -28,12 +28,8 @@ export async function mergeKey(
   let isNew = false;
   for (const part of keyParts(copy)) {
     const existing = parts.find((item) => isSame(item, part));
-    if (
-      !existing &&
-      (part.tag === TAG.publicKey || (part.tag === TAG.userId && !knownAddresses.has(addressIn(part))))
-    ) {
-      continue;
-    }
+    const isOtherAddress = part.tag === TAG.userId && !knownAddresses.has(addressIn(part));
+    if (!existing && (part.tag === TAG.publicKey || isOtherAddress)) continue;
     const accepted: Uint8Array[] = [];
     let binds = existing !== undefined;
     for (const signature of part.signatures) {
@@ -41,13 +37,11 @@ export async function mergeKey(
       checked += 1;
       if (checked > SIGNATURES_MAX) break;
       const selfSignature = await verifySelfSignature(key, part, signature, date);
+      if (!selfSignature) continue;
       // Some programs drop a superseded signature, which an old copy must not bring back.
-      if (
-        selfSignature &&
-        (!selfSignature.binds || selfSignature.madeAtMs > (await latestBindingTime(key, existing, date)))
-      )
+      if (!selfSignature.binds || selfSignature.madeAtMs > (await latestBindingTime(key, existing, date)))
         accepted.push(signature);
-      binds ||= selfSignature?.binds === true;
+      binds ||= selfSignature.binds;
     }
     if (accepted.length === 0 || !binds) continue;
     isNew = true;

@@ -163,10 +163,8 @@ export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResul
   const found = await sessionKeys(parts, request);
   if (found.candidates.length === 0) {
     const [unknownMethod] = parts.recipients.flatMap(({ algorithm }) => postQuantumName(algorithm) ?? []);
-    return notOpened({
-      ...reportOf(parts, found.recipient, null, 'no-key'),
-      ...(unknownMethod && { unknownMethod }),
-    });
+    const report = reportOf(parts, found.recipient, null, 'no-key');
+    return notOpened({ ...report, ...(unknownMethod && { unknownMethod }) });
   }
   for (const sessionKey of found.candidates) {
     const cipher = parts.cipher === null ? sessionKey.algorithm : cipherOfNumber(parts.cipher);
@@ -322,7 +320,6 @@ async function readLiteral(
 
 const notOpened = (report: LayerReport): DecryptionResult => ({ kind: 'not-opened', layers: [report] });
 
-/** The report for a failed decryption. */
 export function failedReport(reason: string): EncryptedReport {
   return {
     kind: 'encrypted',

@@ -120,9 +120,7 @@ export function packet(tag: number, ...body: Uint8Array[]): Buffer {
   const head = Buffer.alloc(6);
   head[0] = 0xc0 | tag;
   head[1] = 0xff;
-  head.writeUInt32BE(
-    body.reduce((sum, part) => sum + part.length, 0),
-    2,
-  );
+  const length = body.reduce((sum, part) => sum + part.length, 0);
+  head.writeUInt32BE(length, 2);
   return Buffer.concat([head, ...body]);
 }

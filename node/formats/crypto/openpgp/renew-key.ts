@@ -119,12 +119,8 @@ export async function keyWithSubkey(
       all.push(part);
       continue;
     }
-    const { packet } = await makeSignature(
-      by,
-      enums.signature.subkeyRevocation,
-      signedOctets(primary, part, by),
-      [reason],
-    );
+    const signed = signedOctets(primary, part, by);
+    const { packet } = await makeSignature(by, enums.signature.subkeyRevocation, signed, [reason]);
     all.push({ ...part, signatures: [packet, ...part.signatures] });
   }
   return Buffer.concat([joinParts(all), subkey]);

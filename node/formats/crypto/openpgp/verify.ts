@@ -41,12 +41,8 @@ export async function verifyDetached(request: DetachedVerification): Promise<Sig
   const { whole } = request;
   const signatures = await signaturesIn(request.signature);
   if (signatures === 'malformed') return notVerified('malformed', whole);
-  return verifySignatures({
-    ...request,
-    signatures,
-    literal: await literalOf(request.content),
-    detached: true,
-  });
+  const literal = await literalOf(request.content);
+  return verifySignatures({ ...request, signatures, literal, detached: true });
 }
 
 async function signaturesIn(signature: Uint8Array): Promise<PacketList<SignaturePacket> | 'malformed'> {
@@ -95,10 +91,8 @@ export async function verifySignatures(request: VerificationRequest): Promise<Si
     (hashStrength(signature.hashAlgorithm as number) === 'weak' ? 'weak-algorithm' : null) ??
     (found.trusted ? null : 'not-trusted');
   const { gatewayOf } = found;
-  const signer = {
-    ...(await identityOf(found.key, signature, request.atMs)),
-    ...(gatewayOf && { gatewayOf }),
-  };
+  const identity = await identityOf(found.key, signature, request.atMs);
+  const signer = { ...identity, ...(gatewayOf && { gatewayOf }) };
   const report = { kind: 'signed', technology: 'openpgp', ...algorithms, signer, whole } as const;
   return problem === null
     ? { ...report, outcome: 'valid' }

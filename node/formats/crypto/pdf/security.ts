@@ -103,12 +103,7 @@ function hash(password: Buffer, salt: Buffer): Buffer {
 
 /** Algorithm 10 */
 function sealPermissions(fileKey: Buffer, permissions: number): Buffer {
-  const plain = Buffer.concat([
-    Buffer.alloc(4),
-    Buffer.from('ffffffff', 'hex'),
-    Buffer.from('Tadb'),
-    randomBytes(4),
-  ]);
+  const plain = Buffer.concat([Buffer.alloc(4), Buffer.alloc(4, 0xff), Buffer.from('Tadb'), randomBytes(4)]);
   plain.writeInt32LE(permissions);
   return createCipheriv('aes-256-ecb', fileKey, null).setAutoPadding(false).update(plain);
 }

@@ -213,15 +213,11 @@ export function verifyMac(macData: BerCursor, content: Uint8Array, password: Pas
   return passwords.some((octets) => equals(pkcs12Mac({ hash, salt, iterations, password: octets }, content)));
 }
 
-export function pkcs12Mac(
-  parameters: {
-    readonly hash: { readonly name: Pkcs12Hash; readonly bytes: number };
-    readonly salt: Uint8Array;
-    readonly iterations: number;
-    readonly password: Uint8Array;
-  },
-  content: Uint8Array,
-): Buffer {
+interface MacParameters extends Pick<Pkcs12KdfRequest, 'salt' | 'iterations' | 'password'> {
+  readonly hash: { readonly name: Pkcs12Hash; readonly bytes: number };
+}
+
+export function pkcs12Mac(parameters: MacParameters, content: Uint8Array): Buffer {
   const { hash, salt, iterations, password } = parameters;
   const purpose = KDF_PURPOSE.mac;
   const key = pkcs12Kdf({ hash: hash.name, purpose, password, salt, iterations, length: hash.bytes });
@@ -234,7 +230,6 @@ function pbmac1({ parameters }: AlgorithmIdentifier, content: Uint8Array, passwo
   const hmac = HMACS[readAlgorithm(fields).oid];
   if (!hmac) throw new Pkcs12Error('unsupported', 'MAC algorithm of PBMAC1');
   const bytes = createHmac(hmac, '').digest().length;
-  return createHmac(hmac, derivePbkdf2(derivation, password, bytes))
-    .update(content)
-    .digest();
+  const key = derivePbkdf2(derivation, password, bytes);
+  return createHmac(hmac, key).update(content).digest();
 }

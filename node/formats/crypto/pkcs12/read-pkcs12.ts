@@ -162,12 +162,8 @@ function friendlyNameOf(attributes: BerElement | null): string {
     const attribute = all.sequence();
     if (attribute.oid() !== OID.friendlyName) continue;
     const values = attribute.set();
-    return values.atEnd
-      ? ''
-      : values
-          .next()
-          .text()
-          .replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '');
+    const name = values.atEnd ? '' : values.next().text();
+    return name.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '');
   }
   return '';
 }

@@ -58,12 +58,8 @@ export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buf
     keyBags.push(sequence(oid(OID.shroudedKeyBag), shrouded, bagAttributes));
   }
   for (const der of authorities) certificateBags.push(sequence(...certificateBag(der)));
-  const safe = encodeDer(
-    sequence(
-      encryptedContent(encrypt(encodeDer(sequence(...certificateBags)))),
-      dataContent(encodeDer(sequence(...keyBags))),
-    ),
-  );
+  const certificateContent = encryptedContent(encrypt(encodeDer(sequence(...certificateBags))));
+  const safe = encodeDer(sequence(certificateContent, dataContent(encodeDer(sequence(...keyBags)))));
   return encodeDer(sequence(integer(3), dataContent(safe), macOf(safe, password)));
 }
 

@@ -24,15 +24,9 @@ export interface TimeStampQuery {
 
 /** Also requests the signer's certificate, so that the token can be verified on its own. */
 export function writeTimeStampQuery({ imprint, nonce, policy }: TimeStampQuery): Buffer {
-  return encodeDer(
-    sequence(
-      integer(1),
-      sequence(algorithm(OID.sha256, 'null'), octetString(imprint)),
-      ...(policy === null ? [] : [oid(policy)]),
-      integer(nonce),
-      boolean(true),
-    ),
-  );
+  const messageImprint = sequence(algorithm(OID.sha256, 'null'), octetString(imprint));
+  const requestedPolicy = policy === null ? [] : [oid(policy)];
+  return encodeDer(sequence(integer(1), messageImprint, ...requestedPolicy, integer(nonce), boolean(true)));
 }
 
 export type TimeStampResp =
@@ -69,14 +63,10 @@ export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
 function rejectionReason(status: BerCursor): string {
   const statusText = status.optional(TAG.sequence)?.children();
   const bits = status.optional(TAG.bitString)?.bits().bytes ?? new Uint8Array(0);
-  const known = Object.keys(FAILURES).find(
-    (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
-  );
+  const isSet = (bit: number) => (bits[bit >> 3] ?? 0) & (0x80 >> (bit & 7));
+  const [, failure = ''] = Object.entries(FAILURES).find(([bit]) => isSet(Number(bit))) ?? [];
   const serverMessage =
     statusText && !statusText.atEnd ? statusText.next().text().slice(0, STATUS_TEXT_MAX) : '';
-  const reasons = [
-    known === undefined ? '' : (FAILURES[Number(known)] ?? ''),
-    serverMessage && `server message: ${serverMessage}`,
-  ];
+  const reasons = [failure, serverMessage && `server message: ${serverMessage}`];
   return reasons.filter((text) => text !== '').join('; ') || 'the server gave no reason';
 }

@@ -325,14 +325,12 @@ function readEntry(der: Uint8Array, at: number): CrlEntry {
   let reason: RevocationReason = 'unspecified';
   let invalid: Pick<Revocation, 'invalidFromMs'> = {};
   const extensions = entry.optional(TAG.sequence);
-  if (extensions) {
-    for (const { type, value } of extensionsIn(extensions.children())) {
-      if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
-      if (type !== OID.reasonCode) continue;
-      const number = readBer(value, TAG.enumerated).number();
-      if (number === REMOVE_FROM_CRL) return { kind: 'released' };
-      reason = reasonOf(number);
-    }
+  for (const { type, value } of extensions ? extensionsIn(extensions.children()) : []) {
+    if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
+    if (type !== OID.reasonCode) continue;
+    const number = readBer(value, TAG.enumerated).number();
+    if (number === REMOVE_FROM_CRL) return { kind: 'released' };
+    reason = reasonOf(number);
   }
   return { kind: 'revoked', atMs, reason, ...invalid };
 }

@@ -54,11 +54,8 @@ export interface MailCertificateRequest extends KeyToCertify {
 }
 
 /** RFC 4262: the ciphers for senders who have only the certificate. Without this list, Outlook falls back to 3DES. */
-const CAPABILITIES = sequence(
-  ...[OID.aes256Gcm, OID.aes128Gcm, OID.aes256Cbc, OID.aes192Cbc, OID.aes128Cbc].map((cipher) =>
-    sequence(oid(cipher)),
-  ),
-);
+const CIPHERS = [OID.aes256Gcm, OID.aes128Gcm, OID.aes256Cbc, OID.aes192Cbc, OID.aes128Cbc];
+const CAPABILITIES = sequence(...CIPHERS.map((cipher) => sequence(oid(cipher))));
 
 /** Rejects with X509Error `profile-violation`. */
 export async function issueMailCertificate(
@@ -86,9 +83,8 @@ export async function issueMailCertificate(
 
 /** Key separation: each certificate allows only its own usage. */
 function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
-  const exchange = encryptionUsageBit(
-    createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }),
-  );
+  const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
+  const exchange = encryptionUsageBit(key);
   if (usage === 'sign') return ['digitalSignature'];
   return usage === 'encrypt' ? [exchange] : ['digitalSignature', exchange];
 }

@@ -36,12 +36,9 @@ export interface ServerCertificateRequest extends KeyToCertify {
 }
 
 /** RFC 1123 §2.1; no wildcards or IP addresses. */
-export function isHostName(text: string): boolean {
-  return (
-    text.length <= 253 &&
-    /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z][a-z0-9-]{0,61}[a-z0-9]$/i.test(text)
-  );
-}
+const HOST_NAME = /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z][a-z0-9-]{0,61}[a-z0-9]$/i;
+
+export const isHostName = (text: string): boolean => text.length <= 253 && HOST_NAME.test(text);
 
 /** Rejects with X509Error `profile-violation`. */
 export async function issueServerCertificate(

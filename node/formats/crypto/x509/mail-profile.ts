@@ -23,7 +23,7 @@ export function mailProfileViolations(
   nowMs: number,
 ): string[] {
   const { extensions } = certificate;
-  const { extendedKeyUsage, crlUrls } = extensions;
+  const { extendedKeyUsage, crlUrls, issuerUrls, ocspUrls } = extensions;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
   const kind = subjectKindOf(certificate);
   const rules: [boolean, string][] = [
@@ -42,10 +42,7 @@ export function mailProfileViolations(
     [isStrictEnough(certificate), 'a strict certificate is for mail protection only'],
     [crlUrls.some(isHttp), 'no CRL address'],
     [crlUrls.every(isHttp), 'a CRL address that is not http'],
-    [
-      [...extensions.issuerUrls, ...extensions.ocspUrls].every(isHttp),
-      'an address of the issuer that is not http',
-    ],
+    [[...issuerUrls, ...ocspUrls].every(isHttp), 'an address of the issuer that is not http'],
     [addressesOf(certificate).length > 0, 'no mail address'],
     [altNamesAreMailboxes(certificate), 'an alternative name that is not a mailbox'],
     [usageFitsKey(certificate), 'key usage does not fit the key'],
@@ -78,10 +75,7 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
 function flagViolations(certificate: X509Certificate): string[] {
   const flags = extensionFlags(certificate);
   const hasEmptySubject = certificate.subject.relative.length === 0;
-  const expected: Readonly<Record<string, boolean | null>> = {
-    ...CRITICAL,
-    [OID.subjectAltName]: hasEmptySubject,
-  };
+  const expected: typeof CRITICAL = { ...CRITICAL, [OID.subjectAltName]: hasEmptySubject };
   const known = [...flags].filter(([type]) => Object.hasOwn(expected, type));
   return violated([
     [known.length === flags.size, 'an extension that the profile does not know'],

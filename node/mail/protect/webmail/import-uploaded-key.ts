@@ -13,8 +13,7 @@ import { KEY_FILE_BYTES_MAX, type SubmissionHeader } from '#domain/partners/webm
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
-import { readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { certificatesInFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { importCommand } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';

@@ -1,7 +1,6 @@
 /** Checks a partner's uploaded certificate or OpenPGP key before any of it leaves the session. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
-import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { certificatesInFile, type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { addressesOf, allowsMailUsage, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 
 export type OwnKeyProblem = 'private' | 'unknown' | 'otherAddress' | 'expired' | 'notForMail';

@@ -7,7 +7,7 @@
  * reading the authorization may trigger another email.
  */
 import { z } from 'zod';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import {
   AcmeError,
   type AcmeSession,
@@ -49,7 +49,6 @@ const mailChallengeSchema = z.object({
   token: z.string(),
 });
 
-/** The context of one attempt. */
 interface Attempt {
   readonly session: AcmeSession;
   readonly enrolment: EnrolmentRequest;
@@ -79,8 +78,8 @@ function addressOf(input: string): string | null {
 export const acme: Connector = { addressOf, ask };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
-  const { session, enrolment: request } = attempt;
-  const stored = readOrder(request.resume);
+  const { session, enrolment } = attempt;
+  const stored = readOrder(enrolment.resume);
   // An order placed by a different account is inaccessible.
   const order = stored?.account === session.thumbprint ? await readOpenOrder(attempt, stored.url) : null;
   if (!stored || !order) return placeOrder(attempt, 'octets');
@@ -90,13 +89,13 @@ async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
 }
 
 async function placeOrder(attempt: Attempt, joined: StoredOrder['joined']): Promise<IssuerResponse> {
-  const { session, enrolment: request } = attempt;
-  const identifiers = [{ type: 'email', value: request.address }];
+  const { session, enrolment } = attempt;
+  const identifiers = [{ type: 'email', value: enrolment.address }];
   const response = await post(attempt, session.newOrder, { identifiers });
   const url = httpsUrl.safeParse(response.headers.location?.[0]).data;
   if (url === undefined) throw unreadable();
   const stored = { url, account: session.thumbprint, joined };
-  if (request.resume === '') return advanceOrder(attempt, stored, parseOrder(attempt, response));
+  if (enrolment.resume === '') return advanceOrder(attempt, stored, parseOrder(attempt, response));
   // Record the new order first: reading the authorization triggers the email, which would otherwise be answered for the
   // previous order. If a CA keeps forgetting orders, new ones are placed with increasing delay.
   const since = joined === 'text' && { sinceMs: attempt.atMs };

@@ -7,7 +7,7 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
@@ -96,13 +96,10 @@ async function httpExchange(ports: ConnectorPorts, issuer: ExternalIssuer): Prom
 }
 
 /** Wrapped, because OpenSSL-based servers cannot read longer lines and others ignore the line breaks. */
-const base64Lines = (octets: Uint8Array): Buffer =>
-  Buffer.from(
-    `${Buffer.from(octets)
-      .toString('base64')
-      .replace(/.{64}(?=.)/g, '$&\n')}\n`,
-    'latin1',
-  );
+function base64Lines(octets: Uint8Array): Buffer {
+  const base64 = Buffer.from(octets).toString('base64');
+  return Buffer.from(`${base64.replace(/.{64}(?=.)/g, '$&\n')}\n`, 'latin1');
+}
 
 /** §3.2.2: the well-known path, with a label if the server hosts several CAs. */
 function addressOf(input: string): string | null {

@@ -56,10 +56,8 @@ async function waitForDependencies(
   context.log.error({ missing: first }, 'the security module cannot be used');
   // Polls do not run the compiler again; the error from start-up still applies.
   const missingNow = (): string | null => missingDependency(hsm.module, () => requireAddon(first));
-  let running = serve(
-    context,
-    withoutModule(() => missingNow() ?? first, hsm.sessions),
-  );
+  const placeholder = withoutModule(() => missingNow() ?? first, hsm.sessions);
+  let running = serve(context, placeholder);
   await running;
   const watch = setInterval(() => {
     if (missingNow() !== null) return;

@@ -104,11 +104,8 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   async function tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
-    const result = (await callToken(
-      { operation: 'logIn', request: { pin, byHand: isManual } },
-      LOGIN_MS_MAX,
-      threadId,
-    )) as LoginResult;
+    const job: ThreadJob = { operation: 'logIn', request: { pin, isManual } };
+    const result = (await callToken(job, LOGIN_MS_MAX, threadId)) as LoginResult;
     if (result === 'done') {
       refused.clear();
       setState('ready');
@@ -162,12 +159,8 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 
   function lastKnownStatus(): HsmStatus {
     const sessions = { inUse: pool.inUse, max: options.sessionsMax };
-    return {
-      state,
-      ...(AMBIGUOUS_STATES.includes(state) && reason !== null && { missing: reason }),
-      ...info,
-      sessions,
-    };
+    const missing = AMBIGUOUS_STATES.includes(state) && reason !== null && { missing: reason };
+    return { state, ...missing, ...info, sessions };
   }
 
   async function status(): Promise<HsmStatus> {
@@ -183,9 +176,9 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   const forward =
-    <Name extends OperationName & keyof HsmPort>(operation: Name, limitMs?: number) =>
+    <Name extends OperationName & keyof HsmPort>(operation: Name) =>
     (request: Parameters<HsmPort[Name]>[0]): ReturnType<HsmPort[Name]> =>
-      perform(operation, request, limitMs) as ReturnType<HsmPort[Name]>;
+      perform(operation, request) as ReturnType<HsmPort[Name]>;
 
   function createOnce(
     operation: OperationName,

@@ -40,11 +40,10 @@ export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped
   if (missing < 0) return { key: random, byModule: false };
   const ciphertext = Buffer.concat([Buffer.alloc(missing), request.ciphertext]);
   if (!isInRange(ciphertext, modulus)) return { key: random, byModule: false };
-  if (!supportsMechanism(session, RAW_RSA))
-    return {
-      key: unwrapWithModulePadding(session, key, request.transport, ciphertext, random),
-      byModule: true,
-    };
+  if (!supportsMechanism(session, RAW_RSA)) {
+    const unwrapped = unwrapWithModulePadding(session, key, request.transport, ciphertext, random);
+    return { key: unwrapped, byModule: true };
+  }
   const number = decrypted(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
   const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
   number.copy(block, bytes - number.length);

@@ -102,18 +102,15 @@ export function findCompletePair(
   return null;
 }
 
+const CURVE_ERRORS = [CKR_CURVE_NOT_SUPPORTED, pkcs11.CKR_ATTRIBUTE_VALUE_INVALID, pkcs11.CKR_GENERAL_ERROR];
+
 /** Modules differ in how they expect a curve to be named. */
 function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Handle): Handle {
   for (const [index, variant] of variants.entries()) {
     try {
       return attempt(variant);
     } catch (error) {
-      const retryable = [
-        CKR_CURVE_NOT_SUPPORTED,
-        pkcs11.CKR_ATTRIBUTE_VALUE_INVALID,
-        pkcs11.CKR_GENERAL_ERROR,
-      ];
-      if (index === variants.length - 1 || !retryable.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
+      if (index === variants.length - 1 || !CURVE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
     }
   }
   throw new Error('no template for generating the key');
@@ -172,9 +169,8 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
   if (!handle) throw new HsmError('no-such-key', 'the token has no such private key');
   const [type] = attributesOf(session, handle, [pkcs11.CKA_KEY_TYPE]);
   const kind = type!.readUInt32LE(0) === pkcs11.CKK_RSA ? 'rsa' : 'curve';
-  const [numbers] = attributesOf(session, handle, [
-    kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS,
-  ]);
+  const attribute = kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS;
+  const [numbers] = attributesOf(session, handle, [attribute]);
   // Some modules prefix the modulus with a zero byte, but its length must equal that of a ciphertext.
   const start = kind === 'rsa' ? numbers!.findIndex((octet) => octet !== 0) : 0;
   return { handle, kind, numbers: numbers!.subarray(start) };

@@ -53,16 +53,15 @@ export const OPERATIONS = {
 
 export type OperationName = keyof typeof OPERATIONS;
 
-// The result of one login attempt. pin.ts decides whether to allow another, since tokens lock after three wrong PINs.
-
+/** The result of one login attempt. pin.ts decides whether to allow another, since tokens lock after three wrong PINs. */
 export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 
 const WRONG_PIN_ERRORS = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
-/** `byHand`: an administrator has just entered the PIN. Only then is the token's final attempt used. */
+/** `isManual`: an administrator has just entered the PIN. Only then is the token's final attempt used. */
 export function logIn(
   session: TokenSession,
-  { pin, byHand: isManual }: { pin: string; byHand: boolean },
+  { pin, isManual }: { pin: string; isManual: boolean },
 ): LoginResult {
   const { p11, handle, slot } = session;
   if (isLoggedIn(session)) {

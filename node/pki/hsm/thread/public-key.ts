@@ -1,5 +1,5 @@
 /** Converts public keys between PKCS#11 attributes and SubjectPublicKeyInfo. */
-import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, hash, type JsonWebKey, type KeyObject } from 'node:crypto';
 import pkcs11, { type Handle } from 'pkcs11js';
 import { encodeDer, oid } from '#node/formats/crypto/asn1/der-writer.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -66,7 +66,4 @@ export function publicKeyFrom(spki: Uint8Array): KeyObject {
 
 /** The id under which a trusted key is stored on the token. */
 export const thumbprint = (spki: Uint8Array): Buffer =>
-  createHash('sha256')
-    .update(spkiOf(publicKeyFrom(spki)))
-    .digest()
-    .subarray(0, 20);
+  hash('sha256', spkiOf(publicKeyFrom(spki)), 'buffer').subarray(0, 20);

@@ -160,8 +160,8 @@ function runJob(job: ThreadJob): ThreadResult {
       if (error instanceof NotLoggedIn) return { kind: 'log-in', threadId };
       if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
       if (error instanceof HsmError) return refused(error.code, error.message);
-      if (rv === null) return { kind: 'failed', message: (error as Error).message };
-      const message = (error as Error).message;
+      const { message } = error as Error;
+      if (rv === null) return { kind: 'failed', message };
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
       if (rv === pkcs11.CKR_SESSION_COUNT)
         return {

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
-import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
 import type { HashName, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';

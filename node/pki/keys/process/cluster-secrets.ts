@@ -178,7 +178,7 @@ export class ClusterSecrets {
 
   async statusMac(data: Uint8Array): Promise<Buffer> {
     if (this.#macKeyVersion < FIRST_KEY_VERSION) await this.load();
-    return createHmac('sha256', createSecretKey(this.#macKey)).update(data).digest();
+    return macWithKey(this.#macKey, data);
   }
 
   /** Writes the public keys for `receive` and `protect`. */

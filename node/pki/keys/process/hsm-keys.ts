@@ -118,11 +118,8 @@ export class HsmKeys {
       // every message to random bytes.
       const found = await testKeyIn(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
-      return verifyResult(
-        key,
-        operation,
-        await useLocally(hsm, `pkcs11:id=${keyId};type=private`, operation),
-      );
+      const uriById = `pkcs11:id=${keyId};type=private`;
+      return verifyResult(key, operation, await useLocally(hsm, uriById, operation));
     }
   }
 

@@ -53,11 +53,7 @@ export class KeyCache {
     max: CACHED_KEYS_MAX,
   });
 
-  constructor(
-    ledger: Pick<LedgerPort, 'readStream'>,
-    vaultKeys: VaultKeys,
-    now: () => number = () => performance.now(),
-  ) {
+  constructor(ledger: Pick<LedgerPort, 'readStream'>, vaultKeys: VaultKeys, now = () => performance.now()) {
     this.#ledger = ledger;
     this.#vaultKeys = vaultKeys;
     this.#now = now;

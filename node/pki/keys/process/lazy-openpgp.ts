@@ -5,6 +5,7 @@ export const makeOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts'
 export const importOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).importOpenPgpKey);
 export const readOpenPgpSecret = lazy(async () => (await import('./openpgp-keys.ts')).readOpenPgpSecret);
 export const lockedOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).lockedOpenPgpKey);
+export const extendedOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).extendedOpenPgpKey);
 export const keyObjectOf = lazy(async () => (await import('./openpgp-key-object.ts')).keyObjectOf);
 export const sessionKeyOf = lazy(async () => (await import('./openpgp-session.ts')).sessionKeyOf);
 export const signatureValue = lazy(async () => (await import('./openpgp-key-object.ts')).signatureValue);

@@ -6,8 +6,8 @@
  */
 import { constants, createHash, createPrivateKey, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
-import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
 import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
+import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import {
   type EcParams,
@@ -25,12 +25,8 @@ const PKCS8_ED448 = Buffer.from('3047020100300506032b6571043b0439', 'hex'); // t
 const converted = new WeakMap<SecretPacket, KeyObject | null>();
 
 export function keyObjectOf(packet: SecretPacket): KeyObject | null {
-  let key = converted.get(packet);
-  if (key === undefined) {
-    key = convert(packet);
-    converted.set(packet, key);
-  }
-  return key;
+  if (!converted.has(packet)) converted.set(packet, convert(packet));
+  return converted.get(packet) ?? null;
 }
 
 function convert(packet: SecretPacket): KeyObject | null {

@@ -89,12 +89,8 @@ const randomSessionKey = (version: number): OpenPgpSessionKey => ({
 
 async function openPkesk(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
   if (packet.publicKeyAlgorithm !== secret.algorithm) return null;
-  if (
-    secret.algorithm === enums.publicKey.rsaEncryptSign ||
-    secret.algorithm === enums.publicKey.rsaEncrypt
-  ) {
-    return openRsa(packet, secret);
-  }
+  const { rsaEncryptSign, rsaEncrypt } = enums.publicKey;
+  if (secret.algorithm === rsaEncryptSign || secret.algorithm === rsaEncrypt) return openRsa(packet, secret);
   try {
     await packet.decrypt(secret);
   } catch {

@@ -6,7 +6,7 @@
  * Each password belongs to a pair: one sender and one recipient. The pair has its own event stream.
  */
 
-import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -51,7 +51,7 @@ export class PdfPasswords {
   constructor(
     ledger: Pick<LedgerPort, 'readStream'>,
     vaultKeys: VaultKeys,
-    nowMs: () => number = () => Date.now(),
+    nowMs = (): number => Date.now(),
   ) {
     this.#ledger = ledger;
     this.#vaultKeys = vaultKeys;
@@ -83,10 +83,8 @@ export class PdfPasswords {
   /** Whether `candidate` is the password. Generated passwords are compared ignoring case and separators. */
   async check(stream: string, version: number, candidate: string): Promise<boolean> {
     const { password, made: isGenerated } = await this.open(stream, version);
-    return timingSafeEqual(
-      digestOf(comparable(candidate, isGenerated)),
-      digestOf(comparable(password, isGenerated)),
-    );
+    const digestOf = (text: string): Buffer => hash('sha256', comparable(text, isGenerated), 'buffer');
+    return timingSafeEqual(digestOf(candidate), digestOf(password));
   }
 
   /** Reveals a password to an operator. `shownVersion` is the version of the just-recorded event that says who and why. */
@@ -106,8 +104,6 @@ export class PdfPasswords {
     return event;
   }
 }
-
-const digestOf = (text: string): Buffer => createHash('sha256').update(text, 'utf8').digest();
 
 // Mailboxes for messages sent as PDF: one for each password of a pair, opened with the same password as the PDFs.
 //

@@ -15,6 +15,7 @@ import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
 import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
 import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
 import {
+  extendedOpenPgpKey,
   importOpenPgpKey,
   keyObjectOf,
   lockedOpenPgpKey,
@@ -23,7 +24,6 @@ import {
   signatureValue,
 } from './lazy-openpgp.ts';
 import { nodeAuthorities } from './node-authorities.ts';
-import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { unlockedPackets } from './openpgp-packet.ts';
 import { type PdfPasswords, pdfMailboxName } from './pdf-passwords.ts';
@@ -59,24 +59,14 @@ export interface KeysDeps {
   readonly vault: VaultPort;
   readonly vaultKeys: VaultKeys;
   readonly clusterKey: ClusterKey;
-  readonly replacing: KeyReplacer;
+  readonly keyReplacer: KeyReplacer;
   readonly passwords: PdfPasswords;
   readonly webmail: WebmailKeys;
 }
 
 export function privateKeys(deps: KeysDeps): KeysPort {
-  const {
-    keys,
-    hsmKeys,
-    cluster,
-    statusKey,
-    vault,
-    vaultKeys,
-    clusterKey,
-    replacing: keyReplacer,
-    passwords,
-    webmail,
-  } = deps;
+  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, keyReplacer, passwords, webmail } =
+    deps;
 
   async function sealKey(
     created: { pkcs8: Buffer; publicKey: Uint8Array },

@@ -48,6 +48,7 @@ const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);
 /** The SubjectPublicKeyInfo of the RSA wrapping key in a gateway's HSM. */
 const tokenKey = octets.refine((key) => key.length <= 2048).optional();
+const holder = z.strictObject({ node: nodeId, nodeKey, tokenKey });
 const authority = z.enum(['gateway', 'peer', 'client']);
 /** The version number of a cluster CA's key or of the cluster's shared secrets. Each rotation increments it. */
 const series = z.number().int().positive();
@@ -127,16 +128,13 @@ export const REQUESTS = {
   sealedKeySecret: z.strictObject({ box: octets }),
   mac: z.strictObject({ purpose: z.literal('status-header'), data: octets }),
   nodeKey: z.strictObject({}),
-  giveClusterKey: z.strictObject({ node: nodeId, nodeKey, tokenKey }),
+  giveClusterKey: holder,
   nodeAuthorityKey: z.strictObject({ authority, series }),
   signAsNodeAuthority: z.strictObject({ authority, series, scheme, tbs: octets }),
   replaceClusterKey: z.strictObject({
     replacement: z.string().regex(/^[0-9a-z-]{1,80}$/),
     series,
-    holders: z
-      .array(z.strictObject({ node: nodeId, nodeKey, tokenKey }))
-      .min(1)
-      .max(1000),
+    holders: z.array(holder).min(1).max(1000),
   }),
   refreshSecrets: z.strictObject({ series }),
   masterKeyProblem: z.strictObject({}),

@@ -98,7 +98,7 @@ export async function runKeys(
     vault,
     vaultKeys,
     clusterKey,
-    replacing: keyReplacer,
+    keyReplacer,
     passwords,
     webmail,
   });

@@ -34,15 +34,9 @@ export function sealedTokens(
       const key = await keyFor(purpose);
       const nonce = randomBytes(NONCE_BYTES);
       const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(purpose));
-      const sealed = [
-        Buffer.from([VERSION]),
-        nonce,
-        cipher.update(data),
-        cipher.final(),
-        cipher.getAuthTag(),
-      ];
+      const sealed = [cipher.update(data), cipher.final(), cipher.getAuthTag()];
       key.fill(0);
-      return Buffer.concat(sealed).toString('base64url');
+      return Buffer.concat([Buffer.from([VERSION]), nonce, ...sealed]).toString('base64url');
     },
     async openToken({ purpose, token }) {
       const sealed = Buffer.from(token, 'base64url');

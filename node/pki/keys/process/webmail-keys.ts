@@ -116,8 +116,6 @@ export class WebmailKeys {
 
 /** An account's name on the webmail servers, which does not reveal the address. */
 function accountName(nameKey: Uint8Array, address: string): string {
-  return createHmac('sha256', nameKey)
-    .update(addressKey(address))
-    .digest('hex')
-    .slice(0, 2 * NAME_BYTES);
+  const digest = createHmac('sha256', nameKey).update(addressKey(address)).digest('hex');
+  return digest.slice(0, 2 * NAME_BYTES);
 }

@@ -18,7 +18,6 @@ export interface WrappingKey {
   wrap(name: string, secret: Uint8Array): Promise<Buffer>;
   /** Returns null unless this key wrapped the value under this name. The caller zeroes the result after use. */
   unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null>;
-  /** Whether this key has wrapped it. */
   hasWrapped(name: string, wrapped: Uint8Array): boolean;
   /** Removes the key from this process's memory. */
   forget(): void;

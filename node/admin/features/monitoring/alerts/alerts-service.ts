@@ -13,7 +13,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';

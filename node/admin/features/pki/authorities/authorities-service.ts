@@ -21,7 +21,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';

@@ -21,7 +21,7 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';

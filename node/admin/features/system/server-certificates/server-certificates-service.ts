@@ -5,7 +5,7 @@ import { type RecordDeps, recordAction } from '#node/admin/features/system/host/
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';

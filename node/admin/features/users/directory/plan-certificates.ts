@@ -7,8 +7,8 @@
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { addressesIn } from '#domain/users/cell-values.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { currentSmimeKeys, ownKeyFor } from '#node/pki/ca/certified-keys.ts';
 import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { DirectoryChange, DirectoryEntry } from '#node/platform/fetch/port.ts';

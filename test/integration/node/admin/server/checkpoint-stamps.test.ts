@@ -17,7 +17,7 @@ import {
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
 import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { draft } from '../../../../support/consensus/scratch-log.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';

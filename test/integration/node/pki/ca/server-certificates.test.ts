@@ -13,7 +13,7 @@ import pino from 'pino';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { authoritySigner, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { startServerCertificates } from '#node/pki/ca/server-certificates.ts';
+import { startServerCertificates } from '#node/pki/ca/process-certificates.ts';
 import { followCertificate, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { until } from '../../../../support/gateway/until.ts';

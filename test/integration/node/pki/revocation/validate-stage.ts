@@ -4,7 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type CertificateAuthority, certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { startResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
+import { startResponderCertificates } from '#node/pki/ca/process-certificates.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { start as startValidate } from '#node/pki/revocation/start.ts';

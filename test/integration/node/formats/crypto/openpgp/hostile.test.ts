@@ -20,8 +20,7 @@ import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { encryptOpenPgp, MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { type DecryptionResult, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
-import { literalPacket } from '#node/formats/crypto/openpgp/signer.ts';
+import { literalPacket, signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import {
   knowing,
