@@ -4,6 +4,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   type Authority,
   authorityDecider,
+  type RevokedList,
   type RevokedSerial,
   revokedEntries,
 } from '#domain/pki/certificates/authority.ts';
@@ -13,8 +14,6 @@ import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export type ActiveAuthority = Extract<Authority, { status: 'active' }>;
 export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
-
-type RevokedList = ActiveAuthority['revoked'];
 
 /** Revocations are saved as an array, newest first, because a linked list of thousands is too deep to serialise. */
 interface SavedAuthorities {

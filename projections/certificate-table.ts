@@ -4,6 +4,7 @@
  */
 
 import { Buffer } from 'node:buffer';
+import { memoised } from '#domain/kernel/memoised.ts';
 import type { Certificate, CertificateFacts } from '#domain/pki/certificates/certificate.ts';
 import { StoredCertificate, type TextStore } from './text-store.ts';
 
@@ -218,11 +219,6 @@ export class CertificateTable {
   #internSharedFields({ status, origin, authorityId, trust, importedBy, facts }: CertificateRow): number {
     const { issuer, usages } = facts;
     const kind = { status, origin, authorityId, trust, importedBy, issuer, usages };
-    const text = JSON.stringify(kind);
-    const known = this.#sharedFieldIndexes.get(text);
-    if (known !== undefined) return known;
-    const number = this.#sharedFields.push(kind) - 1;
-    this.#sharedFieldIndexes.set(text, number);
-    return number;
+    return memoised(this.#sharedFieldIndexes, JSON.stringify(kind), () => this.#sharedFields.push(kind) - 1);
   }
 }

@@ -23,11 +23,8 @@ export class CheckpointStampsProjection implements Projection<SavedStamps> {
   #lastChange = 0n;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === STAMPS_STREAM) {
-      this.stamps = evolve(stampsDecider, this.stamps, event);
-      return;
-    }
-    this.#lastChange = event.position;
+    if (event.stream === STAMPS_STREAM) this.stamps = evolve(stampsDecider, this.stamps, event);
+    else this.#lastChange = event.position;
     if (event.stream === STAMP_POLICY_STREAM)
       this.everyMinutes = evolve(stampPolicyDecider, this.everyMinutes, event);
   }

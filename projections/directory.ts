@@ -1,6 +1,7 @@
 /** The user directory: the merged contents of all imported lists. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
@@ -9,8 +10,7 @@ import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domai
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-// The last holder of an address in a connected directory, even if no entry has the address any more.
-
+/** The last holder of an address in a connected directory, even if no entry has the address any more. */
 export interface Holder {
   /** `idKey` values. There are several if entries share their primary address. */
   readonly ids: readonly string[];
@@ -194,13 +194,10 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
 
   /** This user's other addresses that appear in group lists, each of which was the primary one when its list was imported. */
   #formerNames(key: string): string[] {
-    const others = this.#entriesOf(key).flatMap(({ also }) => also.filter(isAddress));
-    return others
-      .map(entryKey)
-      .filter(
-        (item) =>
-          this.#entriesOf(item).some((entry) => !isGroupAddress(entry)) && this.personOf(item) === key,
-      );
+    const others = this.#entriesOf(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
+    return others.filter(
+      (item) => this.#entriesOf(item).some((entry) => !isGroupAddress(entry)) && this.personOf(item) === key,
+    );
   }
 
   /** The name of the entry for an address, or null if there is none or several. */
@@ -208,10 +205,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const key = entryKey(address);
     const direct = this.#entriesOf(key).find((entry) => !isGroupAddress(entry))?.name;
     const [only, another] = this.#indexed().also.get(key) ?? [];
-    return (
-      direct ??
-      (only !== undefined && another === undefined ? (this.#entriesOf(only)[0]?.name ?? null) : null)
-    );
+    const isUnique = only !== undefined && another === undefined;
+    return direct ?? (isUnique ? (this.#entriesOf(only)[0]?.name ?? null) : null);
   }
 
   /** The primary addresses of all users who have this alias. */
@@ -313,9 +308,8 @@ function mergeAttributes(entries: readonly ListEntry[]): Record<string, string[]
   const found = new Map<string, Set<string>>();
   for (const { attributes } of entries) {
     for (const [name, values] of Object.entries(attributes)) {
-      const known = found.get(name) ?? new Set();
+      const known = memoised(found, name, () => new Set<string>());
       for (const value of values) known.add(value);
-      found.set(name, known);
     }
   }
   return Object.fromEntries([...found].map(([name, values]) => [name, [...values]]));

@@ -41,8 +41,7 @@ export function gatewayState(models: ReadModels, settings = new SettingStreams()
   };
 }
 
-// A row that was added, removed or changed between two states.
-
+/** A row that was added, removed or changed between two states. */
 export interface RowDifference {
   readonly section: StateSection;
   readonly id: string;

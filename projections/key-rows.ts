@@ -79,15 +79,13 @@ export const KEY_ROWS = {
       return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
     }),
   timeStampServers: (models) =>
-    models.timeStamps.servers.map(({ url, user, policy, trusted }) => {
-      return {
-        id: url,
-        user: user?.name ?? null,
-        passwordMark: shortDigest(user?.password),
-        policy,
-        trusted,
-      };
-    }),
+    models.timeStamps.servers.map(({ url, user, policy, trusted }) => ({
+      id: url,
+      user: user?.name ?? null,
+      passwordMark: shortDigest(user?.password),
+      policy,
+      trusted,
+    })),
   externalIssuers: (models) =>
     models.externalIssuing.issuers.map(({ domain, protocol, url, user, trust, account, identity }) => {
       const contact = account && { contact: account.contact };

@@ -19,9 +19,8 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
    * default speaks for the first organisation, so no other uses it.
    */
   templateFor(address: string, organisation: string | null): NoticeTemplate | undefined {
-    const domain = domainOf(address);
     const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
-    return this.rows.get(domain) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
+    return this.rows.get(domainOf(address)) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
   }
 
   /** Keyed by domain, with `*` for the default. */

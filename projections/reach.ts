@@ -39,9 +39,8 @@ export class KeyAssignmentsProjection extends CategoryProjection<KeyAssignments>
 
   /** Addresses and domains that a certificate or key is assigned to. */
   targetsOf(key: string): string[] {
-    return [...this.all()]
-      .filter(({ keys }) => keys.some((item) => item.key === key))
-      .map(({ target }) => target);
+    const assignments = [...this.all()].filter(({ keys }) => keys.some((item) => item.key === key));
+    return assignments.map(({ target }) => target);
   }
 
   all(): Iterable<KeyAssignments> {

@@ -40,14 +40,12 @@ function ruleSetRows(models: ReadModels): StateRow[] {
   return ruleSetsOf(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
     const { rules: _, version: __, ...rest } = published?.book ?? {};
-    return [
-      {
-        ...rest,
-        id: owner ?? '*',
-        draftSavedAtMs: draft?.savedAtMs ?? null,
-        draftInForceAtMs: draft?.schedule?.fromMs ?? null,
-      },
-    ];
+    return {
+      ...rest,
+      id: owner ?? '*',
+      draftSavedAtMs: draft?.savedAtMs ?? null,
+      draftInForceAtMs: draft?.schedule?.fromMs ?? null,
+    };
   });
 }
 
@@ -78,14 +76,12 @@ const PDF_AND_WEBMAIL_ROWS = {
     }),
   pdfSettings: (models) => [
     { id: 'policy', ...models.pdf.policy },
-    ...[...models.pdf.templates()].map(([domain, { logo, ...settings }]) => {
-      return {
-        id: `template ${domain}`,
-        ...settings,
-        logo: logo?.type ?? null,
-        logoMark: shortDigest(logo?.base64),
-      };
-    }),
+    ...[...models.pdf.templates()].map(([domain, { logo, ...settings }]) => ({
+      id: `template ${domain}`,
+      ...settings,
+      logo: logo?.type ?? null,
+      logoMark: shortDigest(logo?.base64),
+    })),
   ],
   // Omits the lock and its salt, which would allow offline password guessing.
   webmailAccounts: (models) =>
@@ -113,10 +109,7 @@ export const SECTION_ROWS = {
   organisations: (models) =>
     models.organisations.names().map((name) => {
       const { published } = models.policy.of(name);
-      return {
-        id: name,
-        rulesPosition: published && String(published.position),
-      };
+      return { id: name, rulesPosition: published && String(published.position) };
     }),
   mailDomains: (models) =>
     [...models.people.domains()].map(({ domain, settings, ...rest }) => {
@@ -248,16 +241,15 @@ export const SECTION_ROWS = {
     [...new Map(models.erasures.all().map((item) => [item.address, item])).values()].map(
       ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
     ),
-  signIn: ({
-    signIn: {
-      settings: { policy, provider, breakGlass, acknowledged },
-    },
-  }) => [
-    { id: 'policy', ...policy, breakGlass, usesAcknowledged: acknowledged.length },
-    ...(provider
-      ? [{ ...provider, id: 'provider', secret: undefined, secretMark: shortDigest(provider.secret) }]
-      : []),
-  ],
+  signIn: (models) => {
+    const { policy, provider, breakGlass, acknowledged } = models.signIn.settings;
+    return [
+      { id: 'policy', ...policy, breakGlass, usesAcknowledged: acknowledged.length },
+      ...(provider
+        ? [{ ...provider, id: 'provider', secret: undefined, secretMark: shortDigest(provider.secret) }]
+        : []),
+    ];
+  },
   rules: ruleRows,
   ruleBooks: ruleSetRows,
   approvals: (models) =>
@@ -268,22 +260,21 @@ export const SECTION_ROWS = {
       by,
       state: status,
     })),
-  keyServers: ({
-    keySearch: {
-      search: { sources, ...search },
-    },
-  }) => [
-    { id: '*', ...search },
-    ...sources.map(({ name, ...source }, i) => ({
-      ...source,
-      id: name,
-      place: i + 1,
-      ...('user' in source && {
-        user: source.user?.dn ?? null,
-        passwordMark: shortDigest(source.user?.password),
-      }),
-    })),
-  ],
+  keyServers: (models) => {
+    const { sources, ...search } = models.keySearch.search;
+    return [
+      { id: '*', ...search },
+      ...sources.map(({ name, ...source }, i) => ({
+        ...source,
+        id: name,
+        place: i + 1,
+        ...('user' in source && {
+          user: source.user?.dn ?? null,
+          passwordMark: shortDigest(source.user?.password),
+        }),
+      })),
+    ];
+  },
   gateways: (models) =>
     models.gateways.members.map(({ node, name, role, site, peerAddress, etcdClient, etcdPeer }) => {
       return { id: name, node, role, site, peerAddress, etcdClient, etcdPeer };

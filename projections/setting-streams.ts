@@ -90,16 +90,10 @@ const SETTINGS: readonly Setting[] = [
     upgradeDecider,
     (item) => item && { version: item.version, state: item.state, upgraded: item.done, step: item.step },
   ),
-  setting(
-    'settings/',
-    settingsDecider,
-    (last) =>
-      last && {
-        changedAtMs: last.atMs,
-        entries: last.entries.map(({ name }) => name),
-        putBack: last.problem,
-      },
-  ),
+  setting('settings/', settingsDecider, (last) => {
+    if (!last) return null;
+    return { changedAtMs: last.atMs, entries: last.entries.map(({ name }) => name), putBack: last.problem };
+  }),
   setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 

@@ -3,8 +3,13 @@
  * §3.2). The caller must check that the challenge is expected and who signed it.
  */
 import { Buffer } from 'node:buffer';
-import { dateText } from '#domain/formats/mime/date-text.ts';
-import { addressField, firstValue, type Header, structuredField } from '#domain/formats/mime/header.ts';
+import {
+  addressField,
+  dateText,
+  firstValue,
+  type Header,
+  structuredField,
+} from '#domain/formats/mime/header.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { referenceFields } from './dsn.ts';

@@ -19,7 +19,6 @@ import { type Reason, reason } from '#domain/policy/reasons.ts';
 /** RFC 5321 §4.4 allows a comment before the date. */
 export const FROM_OUTSIDE = '(from outside)';
 
-/** What the message's header claims. */
 export interface AuthorClaim {
   /** The canonical From address; null if there is none or more than one. */
   readonly from: string | null;

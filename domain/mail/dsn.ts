@@ -9,9 +9,9 @@
  */
 import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
-import { dateText } from '#domain/formats/mime/date-text.ts';
 import {
   addressField,
+  dateText,
   firstValue,
   type Header,
   HeaderField,
@@ -154,14 +154,8 @@ interface ReportTextFacts {
 }
 
 /** The human-readable part of a report, in one language. */
-export function reportText({
-  kind,
-  language,
-  about,
-  recipients,
-  own,
-  hasContent,
-}: ReportTextFacts): NoticeText {
+export function reportText(facts: ReportTextFacts): NoticeText {
+  const { kind, language, about, recipients, own, hasContent } = facts;
   const t = reportTexts(language);
   const title = t(`kinds.${kind}.subject`);
   const lines = recipients.map(({ address, text, status }) => {

@@ -33,7 +33,6 @@ export interface RecipientTraits {
   organisation(recipient: string): string;
 }
 
-/** A group under construction. */
 interface PartialGroup extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;

@@ -7,9 +7,9 @@
  */
 
 import { Buffer } from 'node:buffer';
-import { dateText } from '#domain/formats/mime/date-text.ts';
 import {
   addressField,
+  dateText,
   firstValue,
   type Header,
   namedAddressField,
@@ -27,7 +27,6 @@ export const NOTICE_HEADER = 'X-Sealgate-Notice';
 
 interface NoticeFacts {
   readonly from: string;
-  /** The display name. */
   readonly fromName?: string;
   readonly to: string;
   readonly subject: string;

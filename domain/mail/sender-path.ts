@@ -2,9 +2,9 @@
  * A lenient parser for envelope sender addresses, as real servers write them.
  *
  * The address is used only as the destination of reports, never for lookups or encryption. It is therefore safe to
- * accept forms that the strict parser rejects as ambiguous: source routes (accepted and ignored, RFC 5321 appendix C),
- * `%` and `!` in bounce addresses, misplaced dots as issued by some mobile providers (kept in quotes, which is
- * equivalent), and domains with an underscore or a trailing dot.
+ * accept forms that the strict parser rejects as ambiguous: source routes, `%` and `!` in bounce addresses, misplaced
+ * dots as issued by some mobile providers (kept in quotes, which is equivalent), and domains with an underscore or a
+ * trailing dot.
  */
 import { type AddressRefusal, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 
@@ -32,9 +32,8 @@ export function parseSenderPath(path: string): SenderPath {
   if (at < 1 || domain === null) return strict;
   const local = text.slice(0, at);
   // The strict parser checks everything else: length, invisible characters and encoded words.
-  const result = parseMailbox(
-    `${DOTTED_LOCAL.test(local) ? `"${local}"` : local.replace(/[%!]/g, '_')}@${domain.safe}`,
-  );
+  const safeLocal = DOTTED_LOCAL.test(local) ? `"${local}"` : local.replace(/[%!]/g, '_');
+  const result = parseMailbox(`${safeLocal}@${domain.safe}`);
   if (!result.ok) return result;
   const written = ROUTED_LOCAL.test(local) ? local : result.address.local;
   return { ok: true, address: `${written}@${domain.text}` };

@@ -20,7 +20,7 @@ const UNPROTECTED_MULTIPART = /^multipart\/(?:mixed|alternative|related)$/;
 export function separateFiles(root: MimeEntity): MimeEntity[] {
   const attached = new Set(attachmentsOf(root).map(({ entity }) => entity));
   const collect = (entity: MimeEntity): MimeEntity[] => {
-    const { value: type } = entity.contentType;
+    const type = entity.contentType.value;
     if (attached.has(entity)) return CALENDAR.test(type) ? [] : [entity];
     if (!UNPROTECTED_MULTIPART.test(type)) return [];
     // The parts after the first are its inline images.

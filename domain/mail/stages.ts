@@ -106,7 +106,6 @@ export interface ReturnedRecipient {
   readonly text: string;
 }
 
-/** A recipient whose copy is quarantined. */
 export interface HeldRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly reason: string;

@@ -28,7 +28,7 @@ export const inlineTexts = (root: MimeEntity): MimeEntity[] =>
 
 /** Each alternative of the message's opening text. Empty if it is signed or encrypted for the reader's mail client. */
 export function firstTexts(octets: Octets, entity: MimeEntity): MimeEntity[] {
-  const { value: type } = entity.contentType;
+  const type = entity.contentType.value;
   if (protectionOf(octets, entity) !== null) return [];
   if (entity.children.length === 0) return isText(entity) && !isNamedText(entity) ? [entity] : [];
   if (type === 'multipart/alternative') return entity.children.flatMap((child) => firstTexts(octets, child));

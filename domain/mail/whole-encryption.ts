@@ -4,8 +4,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { isMboxSeparator } from '#domain/formats/mime/header.ts';
-import { linesOf } from '#domain/formats/mime/lines.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
+import { linesOf } from '#domain/formats/mime/text.ts';
 import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { expectContent, unlessUnexpected } from './byte-reader.ts';

@@ -22,10 +22,8 @@ export interface CompiledRuleSet {
 /** The rule set must have passed `parseRuleSet`. */
 export function compileRuleSet(book: RuleSet): CompiledRuleSet {
   const definitions = definitionsOf(book);
-  return {
-    book,
-    rules: book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, definitions) })),
-  };
+  const rules = book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, definitions) }));
+  return { book, rules };
 }
 
 const filter = ruleFilter<CompiledRule>();

@@ -36,7 +36,6 @@ export const viewOfOne = (view: DecisionView, recipient: RecipientFacts): Decisi
 /** Returns the rule set that applies to a recipient. */
 export type RuleSetFor = (recipient: string) => CompiledRuleSet;
 
-/** Returns one plan per recipient. */
 export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));

@@ -49,10 +49,8 @@ function loopFrom(start: string, direction: Direction, { rules, lists, indexesFo
   for (let address = start; !seen.has(address); ) {
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
-    const index =
-      indexesFor(address).find(
-        (candidate) => partialMatch((rules[candidate] as Rule).when, known) !== 'never',
-      ) ?? -1;
+    const mayMatch = (at: number): boolean => partialMatch((rules[at] as Rule).when, known) !== 'never';
+    const index = indexesFor(address).find(mayMatch) ?? -1;
     const rule = rules[index];
     if (!rule || !isForward(rule) || partialMatch(rule.when, known) !== 'always') return [];
     const [to] = targetsOf(rule);

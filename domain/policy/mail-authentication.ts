@@ -30,9 +30,8 @@ export const parseAuthResult = (result: unknown): AuthResult =>
 export function forgedSender(checked: CheckedMail | null | undefined): string | null {
   if (!checked || checked.words.spf === 'pass') return null;
   const { spf, dmarc } = checked.words;
-  return (
-    [...(spf === 'fail' ? ['SPF fail'] : []), ...(dmarc === 'fail' ? ['DMARC fail'] : [])].join(', ') || null
-  );
+  const failures = [...(spf === 'fail' ? ['SPF fail'] : []), ...(dmarc === 'fail' ? ['DMARC fail'] : [])];
+  return failures.join(', ') || null;
 }
 
 export interface CheckedMail {

@@ -165,7 +165,6 @@ const warningsAbout = (name: string, entries: readonly string[]): string[] =>
         .slice(0, WARNINGS_MAX)
         .map((problem) => `list '${name}': ${problem}`);
 
-/** Reports invalid entries, each with its path. */
 export function listProblems(written: WrittenLists): RuleSetProblem[] {
   return Object.entries(written).flatMap(([name, entries]) =>
     entries.flatMap((entry, i) => {

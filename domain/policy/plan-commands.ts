@@ -9,23 +9,17 @@ import type { RecipientPlan } from './plan.ts';
 import { planUnderUncertainty } from './plan-uncertain.ts';
 import { reason } from './reasons.ts';
 
-type Others = ReadonlyMap<string, RecipientFacts>;
-
 /** Takes the same parameters as `planRecipient`. */
 export function planWithCommands(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  others?: Others,
+  others?: ReadonlyMap<string, RecipientFacts>,
 ): RecipientPlan {
   const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, others);
-  if (
-    mail.commands.size === 0 ||
-    ruleSet.book.commandsMayUnprotect ||
-    !leavesUnencrypted(plan, mail, recipient)
-  )
-    return plan;
+  if (mail.commands.size === 0 || ruleSet.book.commandsMayUnprotect) return plan;
+  if (!leavesUnencrypted(plan, mail, recipient)) return plan;
   const without = planUnderUncertainty(ruleSet, withoutCommands(mail), recipient, overriddenRules, others);
   // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
   // sent at all.

@@ -5,13 +5,12 @@
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { type Action, isRedirected, type Pass } from './actions.ts';
+import { type Action, type HeaderEdit, headerEditOf, isRedirected, type Pass } from './actions.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import { commandsIn } from './condition.ts';
 import { CLIENT_KEY_MISSING, chooseEncryption, type EncryptionChoice } from './encryption.ts';
 import { directionOf, type MailFacts, type Method, type RecipientFacts, type SignMethod } from './facts.ts';
 import { type Forwarding, forwardingsOf } from './forward.ts';
-import { type HeaderEdit, headerEditOf } from './header-edit.ts';
 import { chooseFiles } from './large-files.ts';
 import { forMeeting } from './meeting-requests.ts';
 import { methodName, type Reason, reason } from './reasons.ts';

@@ -1,11 +1,9 @@
 /** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import type { Action } from './actions.ts';
 import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-
-type ActionWithAddresses = Extract<Action, { do: 'forward' | 'alert' }>;
+import type { RuleSet } from './rule-set.ts';
 
 /** The distinct addresses in canonical form, as used for looking up facts and for sending. */
 export function addressesIn(written: readonly string[]): string[] {
@@ -22,7 +20,7 @@ export function referencedAddresses(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  actionNames: readonly ActionWithAddresses['do'][] = ['forward', 'alert'],
+  actionNames: readonly ('forward' | 'alert')[] = ['forward', 'alert'],
 ): string[] {
   const rules = hasUnknownFacts(mail, recipient)
     ? candidateRules(ruleSet, mail, recipient, overriddenRules).rules
@@ -33,4 +31,15 @@ export function referencedAddresses(
       (action.do === 'forward' || action.do === 'alert') && actionNames.includes(action.do) ? action.to : [],
     ),
   );
+}
+
+/** The distinct addresses to which a rule set sends copies, forwarded messages or alerts, as written there. */
+export function copyRecipients(ruleSet: RuleSet): string[] {
+  const found = ruleSet.rules
+    .flatMap(({ passes }) => passes)
+    .flatMap(({ deliverTo, actions }) => [
+      ...(deliverTo === undefined ? [] : [deliverTo]),
+      ...actions.flatMap((action) => (action.do === 'forward' || action.do === 'alert' ? action.to : [])),
+    ]);
+  return [...new Set(found)];
 }

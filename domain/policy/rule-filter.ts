@@ -21,7 +21,6 @@ export type RuleFilter<Rule> = (
 ) => Rule | null;
 
 interface Filtered<Rule> {
-  /** The number of rules evaluated so far. */
   evaluated: number;
   /** The evaluated rules that may match some recipient. */
   readonly remaining: Rule[];

@@ -25,8 +25,7 @@ export const definitionSchemas = {
   days: namedDaysSchema.optional(),
 };
 
-const definitionsSchema = z.strictObject(definitionSchemas);
-type WrittenDefinitions = z.infer<typeof definitionsSchema>;
+type WrittenDefinitions = z.infer<z.ZodObject<typeof definitionSchemas>>;
 
 export interface Definitions {
   /** The words that trigger each command, normalised by `commandWord`. */

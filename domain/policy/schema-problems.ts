@@ -9,13 +9,12 @@ export interface RuleSetProblem {
 }
 
 type Issue = z.core.$ZodIssue;
-type Step = PropertyKey;
 
 /** `input` is the whole document that failed validation. */
 export function schemaProblems(
   issue: Issue,
   input: unknown,
-  parentPath: readonly Step[] = [],
+  parentPath: readonly PropertyKey[] = [],
 ): RuleSetProblem[] {
   const path = [...parentPath, ...issue.path];
   const value = valueAt(input, path);

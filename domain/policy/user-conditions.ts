@@ -1,8 +1,10 @@
-/** The rules' conditions on user attributes and groups, evaluated for one user. Pure. */
+/** The rules' conditions on user attributes and groups. Pure. */
 
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { compileCondition, type SingleCondition, singleConditionsIn } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import type { MailFacts, PersonFacts, RecipientFacts } from './facts.ts';
+import { compileOperand, namedLists } from './named-lists.ts';
 import type { RuleSet } from './rule-set.ts';
 import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
@@ -29,4 +31,13 @@ function evaluate(condition: SingleCondition, definitions: Definitions, person: 
   const matches = compileCondition(condition, definitions)(mail, { person } as RecipientFacts);
   if (person.unknown && (!matches || person.unknown.isOld)) return 'perhaps';
   return matches ? 'always' : 'never';
+}
+
+/** The user groups that a rule set refers to anywhere in its conditions. */
+export function referencedGroups({ rules, lists }: RuleSet): Matcher {
+  const named = namedLists(lists);
+  const tests = rules
+    .flatMap(({ when }) => singleConditionsIn(when))
+    .flatMap((c) => ('group' in c ? [compileOperand(c.group.is, 'text', named)] : []));
+  return (group) => tests.some((test) => test(group));
 }

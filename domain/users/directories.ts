@@ -268,12 +268,8 @@ function decideSettings(
   const lists = [settings.peopleList, settings.groupsList].map(directoryKey);
   if (lists[0] === lists[1]) return refuse('malformed');
   // Two directories that shared a list would remove each other's entries.
-  if (
-    others.some(
-      (item) =>
-        lists.includes(directoryKey(item.peopleList)) || lists.includes(directoryKey(item.groupsList)),
-    )
-  )
+  const otherLists = others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]);
+  if (otherLists.some((list) => lists.includes(directoryKey(list))))
     return refuse('list-of-another-directory');
   const known = directoryNamed(directories, settings.name);
   if (known === null && directories.size >= DIRECTORIES_MAX) return refuse('too-many');

@@ -18,17 +18,14 @@ interface WrittenEntry {
   readonly removed: readonly string[];
 }
 
-export type RecordWrittenCertificates = Timed<{
-  type: 'RecordWrittenCertificates';
-  server: string;
-  entries: readonly WrittenEntry[];
-}>;
+interface WrittenEntries {
+  readonly server: string;
+  readonly entries: readonly WrittenEntry[];
+}
 
-export type DirectoryCertificatesWritten = Timed<{
-  type: 'DirectoryCertificatesWritten';
-  server: string;
-  entries: readonly WrittenEntry[];
-}>;
+export type RecordWrittenCertificates = Timed<{ type: 'RecordWrittenCertificates' } & WrittenEntries>;
+
+export type DirectoryCertificatesWritten = Timed<{ type: 'DirectoryCertificatesWritten' } & WrittenEntries>;
 
 /** Stateless: the events are for the audit log only. */
 export const directoryCertificatesDecider: Decider<

@@ -10,7 +10,6 @@ import { bufferOver, latin1Text } from './text.ts';
 
 /** A forward-only sliding window: consumed bytes are dropped and new ones are appended on demand. */
 class ByteWindow {
-  /** The bytes currently in the window. */
   bytes: Buffer = Buffer.alloc(0);
   /** The source offset of `bytes[0]`. */
   start = 0;

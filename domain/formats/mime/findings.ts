@@ -96,7 +96,6 @@ export function endsWithCrlf(octets: Octets, end: number): boolean {
   return first === CR && second === LF;
 }
 
-/** Converts every line ending to CRLF. */
 export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let afterCr = false;
   for (const piece of pieces) {

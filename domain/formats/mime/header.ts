@@ -202,3 +202,8 @@ function writeField(name: string, value: string): Uint8Array {
   if (lines.some((l) => l.length > LINE_LENGTH_MAX)) throw new HeaderFieldRefused('line-too-long');
   return utf8Bytes(`${lines.join('\r\n')}\r\n`);
 }
+
+/** Formats an RFC 5322 §3.3 date. Always UTC, because a gateway has no time zone of its own. */
+export function dateText(ms: number): string {
+  return new Date(ms).toUTCString().replace('GMT', '+0000');
+}

@@ -5,9 +5,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { isMboxSeparator, structuredField } from './header.ts';
-import { linesOf } from './lines.ts';
 import type { Octets } from './octets.ts';
-import { asciiBytes, isAscii, latin1Text } from './text.ts';
+import { asciiBytes, isAscii, latin1Text, linesOf } from './text.ts';
 import { type MimeEntity, PARTS_MAX } from './tree.ts';
 
 /** Stray text is held in memory, and is usually a footer or a sentence. Longer text stays where it is. */

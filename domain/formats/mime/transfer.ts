@@ -2,9 +2,9 @@
 
 import { Buffer } from 'node:buffer';
 import { decodeBase64 } from './base64.ts';
-import { lineRunsOf, linesIn, linesOf } from './lines.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable } from './quoted-printable.ts';
+import { lineRunsOf, linesIn, linesOf } from './text.ts';
 import type { MimeEntity } from './tree.ts';
 
 const DATA = /^[ -`]{1,86}$/;
@@ -50,11 +50,8 @@ function isOneUuencodedFile(body: Iterable<Uint8Array>): boolean {
 
 function* decodeUuencode(body: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const run of lineRunsOf(body)) {
-    const bytes = Buffer.concat(
-      linesIn(run)
-        .filter((line) => DATA.test(line))
-        .map(decodeLine),
-    );
+    const dataLines = linesIn(run).filter((line) => DATA.test(line));
+    const bytes = Buffer.concat(dataLines.map(decodeLine));
     if (bytes.length > 0) yield bytes;
   }
 }

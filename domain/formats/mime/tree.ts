@@ -186,7 +186,6 @@ class TreeReader {
     }
   }
 
-  /** Deactivates the multipart's boundary. */
   #releaseBoundary(multipart: MutableEntity): void {
     const boundary = boundaryOf(multipart);
     const waiting = this.#activeBoundaries.get(boundary);

@@ -6,12 +6,9 @@ export const isRegExp = (pattern: string): boolean =>
 
 /** Why the pattern is not allowed in a new rule set, or null if it is valid. */
 export function regExpProblem(pattern: string): string | null {
-  return (
-    formProblem(pattern) ??
-    (linearRegExp(pattern.slice(1, -1)) === null
-      ? `${pattern}: too many repetitions, or an unknown group`
-      : null)
-  );
+  const problem = formProblem(pattern);
+  if (problem !== null) return problem;
+  return linearRegExp(pattern.slice(1, -1)) ? null : `${pattern}: too many repetitions, or an unknown group`;
 }
 
 /** Problems that make a pattern unusable in every version. */

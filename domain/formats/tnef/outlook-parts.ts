@@ -2,9 +2,8 @@
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
-import { dateText } from '#domain/formats/mime/date-text.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { namedAddressField, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { dateText, namedAddressField, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';

@@ -22,7 +22,6 @@ const OFFICE_SIGNATURES: readonly (readonly number[])[] = [
   [0xd0, 0xcf, 0x11, 0xe0],
 ];
 
-/** LF, CRLF or a bare CR. */
 const LINE_END = /\r\n?|\n/g;
 /**
  * U+0A0D, which is unassigned, is a single-byte CRLF read as UTF-16LE. Appending to a UTF-16 file with `echo … >> file`

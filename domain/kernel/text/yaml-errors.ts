@@ -17,11 +17,7 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
   const value = typeof written === 'string' ? written.replace(/^(\w+:\/\/).*@/s, '$1***@') : written;
   if (issue.code === 'unrecognized_keys')
     return `unknown key ${issue.keys.map((key) => `'${key}'`).join(', ')}`;
-  if (
-    issue.code === 'invalid_value' &&
-    typeof value === 'string' &&
-    issue.values.some((v) => String(v) === value)
-  )
+  if (issue.code === 'invalid_value' && issue.values.some((allowed) => String(allowed) === value))
     return `write ${value} without quotes`;
   if (issue.code === 'invalid_value')
     return `${formatValue(value)} is not one of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;

@@ -23,17 +23,16 @@ export function alertText(facts: AlertFacts): NoticeText {
     .join('\n');
   const sender = facts.sender ?? t('ruleAlert.noSender');
   const time = timeOf(facts.receivedAtMs);
-  const { traceId: trace } = facts;
   const paragraphs = [
     t('ruleAlert.greeting'),
     `${t('ruleAlert.sender')}\n  ${sender}`,
     `${t('ruleAlert.recipients')}\n${recipients}`,
     `${t('ruleAlert.time')}\n  ${time}`,
-    `${t('ruleAlert.trace')}\n  ${trace}`,
+    `${t('ruleAlert.trace')}\n  ${facts.traceId}`,
     t('ruleAlert.closing'),
   ];
   const builtIn = { subject: t('ruleAlert.subject'), text: paragraphs.join('\n\n') };
-  const notice = applyCustomText(facts.own, builtIn, { recipients, sender, time, trace });
+  const notice = applyCustomText(facts.own, builtIn, { recipients, sender, time, trace: facts.traceId });
   if (!facts.pause) return notice;
   const { count, untilMs } = facts.pause;
   return { ...notice, text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: timeOf(untilMs) })}` };

@@ -81,13 +81,10 @@ export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   return multipart(outer, 'multipart/mixed', facts.boundary, parts);
 }
 
-/** The text part of the message. */
-export function carrierText({
-  language,
-  sender,
-  mailText,
-  button,
-}: Pick<CarrierFacts, 'language' | 'sender' | 'mailText' | 'button'>): string {
+export function carrierText(
+  facts: Pick<CarrierFacts, 'language' | 'sender' | 'mailText' | 'button'>,
+): string {
+  const { language, sender, mailText, button } = facts;
   const t = noticeTexts(language);
   const paragraphs = [mailText, t('pdfCarrier.text', { sender }), t(`pdfCarrier.button.${button ?? 'none'}`)];
   return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');

@@ -8,7 +8,6 @@ import { saslPrep } from './saslprep.ts';
 export const PASSWORD_FORMS = ['digits', 'groups', 'words'] as const;
 export type PasswordForm = (typeof PASSWORD_FORMS)[number];
 
-/** The minimum strength of a generated password. */
 export const PASSWORD_BITS_MIN = 80;
 export const PASSWORD_BITS_MAX = 256;
 

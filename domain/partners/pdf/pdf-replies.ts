@@ -28,8 +28,7 @@ export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly
   zero: [],
   schemas: { PdfReplySent: 1 },
 
-  decide(command, before) {
-    const { submission, spoolId, attachments, sizeBytes, at } = command;
+  decide({ submission, spoolId, attachments, sizeBytes, at }, before) {
     if (before.some((reply) => reply.submission === submission)) return accept();
     return accept({ type: 'PdfReplySent', submission, spoolId, attachments, sizeBytes, at });
   },

@@ -45,7 +45,6 @@ export function newPasswordNotice(
     readonly sender: string;
     readonly url: string;
     readonly password: Exclude<KnownPassword, 'own'>;
-    /** Two-factor authentication was removed as well. */
     readonly isTwoFactorRemoved: boolean;
   },
 ): WebmailNotice {
@@ -72,7 +71,6 @@ export function twoFactorRemovedNotice(
   return { subject: t('webmailAccount.twoFactorRemovedSubject'), text: paragraphs.join('\n\n') };
 }
 
-/** Announces a new message in the mailbox. */
 export function newMessageNotice(
   language: Language,
   facts: {

@@ -12,7 +12,7 @@ export interface WebmailFacts {
   readonly whyNot: Reason;
 }
 
-export function webmailFactsOf(input: {
+interface WebmailFactsInput {
   readonly sender: string | null;
   readonly senderIsOurs: boolean;
   readonly zone: Zone;
@@ -20,19 +20,14 @@ export function webmailFactsOf(input: {
   readonly policy: WebmailPolicy;
   readonly servers: number;
   readonly receivedAt: Instant;
-}): WebmailFacts {
+}
+
+export function webmailFactsOf(input: WebmailFactsInput): WebmailFacts {
   return { hasAccount: input.account.status === 'open', whyNot: whyNot(input) };
 }
 
-function whyNot({
-  sender,
-  senderIsOurs,
-  zone,
-  policy,
-  servers,
-  account: { closed },
-  receivedAt,
-}: Parameters<typeof webmailFactsOf>[0]): Reason {
+function whyNot(input: WebmailFactsInput): Reason {
+  const { sender, senderIsOurs, zone, policy, servers, account, receivedAt } = input;
   if (servers === 0) return reason('cause.noWebmailServer');
   if (policy.url === null) return reason('cause.noWebmailUrl');
   if (sender === null) return reason('cause.noSenderForPassword');
@@ -40,6 +35,6 @@ function whyNot({
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
   // Messages that waited for an expired invitation bounce or use another method. A later message starts a new
   // invitation.
-  const ended = closed?.by === 'gateway' ? closed.at : 0;
+  const ended = account.closed?.by === 'gateway' ? account.closed.at : 0;
   return receivedAt <= ended ? reason('cause.notRegistered') : '';
 }

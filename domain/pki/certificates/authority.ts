@@ -41,7 +41,7 @@ export interface RevokedSerial {
   readonly notAfter: Instant;
 }
 
-type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
+export type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
 
 export type AuthorityCommand = Timed<
   | ({ type: 'CreateAuthority' } & AuthorityFacts)

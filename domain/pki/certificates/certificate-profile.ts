@@ -84,13 +84,8 @@ export const certificateProfileDecider: Decider<
   evolve: (_, event) => (event.type === 'CertificateProfileSet' ? event.profile : null),
 };
 
-function profileOf({
-  validityDays,
-  key,
-  certificates,
-  organization,
-  postQuantum,
-}: CertificateProfile): CertificateProfile {
+function profileOf(profile: CertificateProfile): CertificateProfile {
+  const { validityDays, key, certificates, organization, postQuantum } = profile;
   const named = organization && {
     name: organization.name,
     identifier: organization.identifier,

@@ -12,10 +12,8 @@ export type ChooseCompanyKey = Timed<{ type: 'ChooseCompanyKey'; keyId: string }
 
 export type CompanyKeyChosen = Timed<{ type: 'CompanyKeyChosen'; keyId: string }>;
 
-/** The key's id, or null until one is created. */
-type CompanyKey = string | null;
-
-export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, CompanyKey> = {
+/** The state is the key's id, or null until one is created. */
+export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, string | null> = {
   zero: null,
   decide: ({ keyId, at }, current) =>
     keyId === current ? accept() : accept({ type: 'CompanyKeyChosen', keyId, at }),

@@ -25,12 +25,10 @@ export interface SealedSecret {
   readonly ciphertext: Uint8Array;
 }
 
-export function recordSecret(secret: SealedSecret): RecordedSecret {
-  const { v, subject, nonce, ciphertext } = secret;
+export function recordSecret({ v, subject, nonce, ciphertext }: SealedSecret): RecordedSecret {
   return { v, subject, nonce: toBase64Url(nonce), ciphertext: toBase64Url(ciphertext) };
 }
 
-export function secretOfRecord(record: RecordedSecret): SealedSecret {
-  const { v, subject, nonce, ciphertext } = record;
+export function secretOfRecord({ v, subject, nonce, ciphertext }: RecordedSecret): SealedSecret {
   return { v, subject, nonce: fromBase64Url(nonce), ciphertext: fromBase64Url(ciphertext) };
 }

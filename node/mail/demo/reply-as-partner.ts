@@ -11,8 +11,7 @@ import {
   pkcs7Mime,
   pkcs7SignaturePart,
 } from '#domain/formats/mime/compose.ts';
-import { dateText } from '#domain/formats/mime/date-text.ts';
-import { structuredField, textField } from '#domain/formats/mime/header.ts';
+import { dateText, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';

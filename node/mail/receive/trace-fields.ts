@@ -9,9 +9,8 @@
  */
 
 import { isIPv6 } from 'node:net';
-import { dateText } from '#domain/formats/mime/date-text.ts';
 import { isKnownName } from '#domain/formats/mime/field-classes.ts';
-import { isMboxSeparator } from '#domain/formats/mime/header.ts';
+import { dateText, isMboxSeparator } from '#domain/formats/mime/header.ts';
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';

@@ -6,8 +6,7 @@
  */
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
-import { dateText } from '#domain/formats/mime/date-text.ts';
-import { structuredField, textField, utf8Field } from '#domain/formats/mime/header.ts';
+import { dateText, structuredField, textField, utf8Field } from '#domain/formats/mime/header.ts';
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';

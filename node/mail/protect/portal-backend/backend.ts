@@ -10,9 +10,13 @@
 import { randomUUID } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import {
+  chosenSince,
+  currentPassword,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { isPasswordProblem } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { type Branding, brandingOfDomain } from '#node/partners/page-kit/branding.ts';

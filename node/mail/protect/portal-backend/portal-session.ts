@@ -6,8 +6,8 @@
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { isSessionValid } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
-import { isSessionValid } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { openJsonToken, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';

@@ -1,7 +1,6 @@
 /** Builds a TLS report and the message that carries it (RFC 8460 §4.4, §5.3). Pure. */
 
-import { dateText } from '#domain/formats/mime/date-text.ts';
-import { addressField, structuredField } from '#domain/formats/mime/header.ts';
+import { addressField, dateText, structuredField } from '#domain/formats/mime/header.ts';
 import { boundsOf, type PolicyResults, type TlsFaultRow } from '#node/storage/queue/tls-results.ts';
 
 const LINE_CHARS = 76;

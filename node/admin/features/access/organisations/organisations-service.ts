@@ -1,7 +1,7 @@
 /** Reads organisations from the read models and changes them through their deciders. */
 
-import { copyRecipients } from '#domain/policy/copy-recipients.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { copyRecipients } from '#domain/policy/referenced-addresses.ts';
 import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';

@@ -4,7 +4,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { referencedGroups } from '#domain/policy/referenced-groups.ts';
+import { referencedGroups } from '#domain/policy/user-conditions.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import {
   type Directory,

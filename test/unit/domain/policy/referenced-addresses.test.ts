@@ -1,7 +1,7 @@
 /** The additional recipients that a rule set names. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { copyRecipients } from '#domain/policy/copy-recipients.ts';
+import { copyRecipients } from '#domain/policy/referenced-addresses.ts';
 import { ruleSetSchema } from '#domain/policy/rule-set.ts';
 
 it('lists each target of copies, forwarding and alerts once', () => {
