@@ -20,8 +20,8 @@ import {
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
+import type { PastService } from '#node/admin/features/audit/log/past-service.ts';
 import { pastService } from '#node/admin/features/audit/log/past-service.ts';
-import type { PastService } from '#node/admin/features/audit/log/past-types.ts';
 import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
 import { cloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import { cloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';

@@ -14,7 +14,7 @@ import { optionName } from '#node/admin/cli/core/command.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { Difference } from '#node/admin/features/audit/log/past-types.ts';
+import type { Difference } from '#node/admin/features/audit/log/past-service.ts';
 import { good, json } from '../../support/node/admin/cli/cli-run.ts';
 import { AS_IT_WAS } from '../../support/node/admin/server/declared-procedures.ts';
 import { pastPages } from './past-pages.ts';

@@ -54,16 +54,13 @@ export function otherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGatewa
 /** The gateways that hold keys, now or in a past view. Witnesses hold none. */
 export async function gatewaysOf(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
-): Promise<readonly { readonly node: string; readonly name: string }[]> {
+): Promise<readonly GatewayName[]> {
   const { past, models, ledger, settings, cluster } = deps;
   const { members } = past ? models.gateways : await cluster.view();
   if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
   // A standalone gateway is in no member list, but it signed every event.
   return (await ledger.read(models.position, 1)).map(({ node }) => {
-    const { members: today } = past.today.gateways;
-    return {
-      node,
-      name: today.length === 0 ? settings.node : (past.today.gateways.member(node)?.name ?? node),
-    };
+    const today = past.today.gateways;
+    return { node, name: today.members.length === 0 ? settings.node : (today.member(node)?.name ?? node) };
   });
 }

@@ -50,11 +50,8 @@ function separatorOf(text: string): string {
   const lines = text.replace(/"(?:[^"]|"")*"/g, '').split('\n');
   const scored = SEPARATORS.map((separator) => {
     const having = lines.filter((line) => line.includes(separator));
-    return {
-      separator,
-      lines: having.length,
-      all: having.reduce((n, line) => n + line.split(separator).length, 0),
-    };
+    const all = having.reduce((n, line) => n + line.split(separator).length, 0);
+    return { separator, lines: having.length, all };
   });
   return scored.toSorted((a, b) => b.lines - a.lines || b.all - a.all)[0]!.separator;
 }

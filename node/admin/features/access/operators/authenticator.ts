@@ -179,16 +179,11 @@ export class Authenticator {
     if (app && isTotpShaped(code)) {
       const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
       if (step === null || this.#replayCache.includes(`${operator} ${step}`)) return null;
-      return (await this.#markUsed(operator, { type: 'UseAppCode', secret: app.secret, step, at }))
-        ? 'app'
-        : null;
+      const command = { type: 'UseAppCode', secret: app.secret, step, at } as const;
+      return (await this.#markUsed(operator, command)) ? 'app' : null;
     }
-    const isUsed = await this.#markUsed(operator, {
-      type: 'UseRecoveryCode',
-      digest: recoveryDigest(code),
-      at,
-    });
-    return isUsed ? 'recovery-code' : null;
+    const command = { type: 'UseRecoveryCode', digest: recoveryDigest(code), at } as const;
+    return (await this.#markUsed(operator, command)) ? 'recovery-code' : null;
   }
 
   /** Works without a writable event log: unlike a code on a screen, the signature is seen only by the browser and the gateway. */
@@ -201,15 +196,8 @@ export class Authenticator {
     const credentialId = claimOfPasskey(response)?.id;
     const storedPasskey = factors.passkeys.find(({ id }) => id === credentialId);
     if (!storedPasskey || (await openTicket(deps, 'challenge', challenge)) === null) return false;
-    if (
-      !signingPasskey(
-        response,
-        [{ ...storedPasskey, atMs: storedPasskey.at }],
-        challenge,
-        relyingPartyOf(storedPasskey.origin),
-      )
-    )
-      return false;
+    const passkeys = [{ ...storedPasskey, atMs: storedPasskey.at }];
+    if (!signingPasskey(response, passkeys, challenge, relyingPartyOf(storedPasskey.origin))) return false;
     const digest = digestOf(challenge);
     if (factors.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
     if (!(await isWritable(deps))) return true;

@@ -27,21 +27,16 @@ export async function ensureFirstOperator(
   const policy = { secondFactor: false, confirmDangerous: true };
   if (maxReadableFormat() >= SIGN_IN_FORMAT)
     await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
-  const added = await execute(
-    ledger,
-    operatorDecider,
-    stream,
-    {
-      type: 'AddOperator',
-      operatorId: FIRST_OPERATOR,
-      name: 'Administrator',
-      passwordHash: await hashPassword(password),
-      mustChange,
-      roles: ['administrator'],
-      at: atMs,
-    },
-    meta(),
-  );
+  const command = {
+    type: 'AddOperator',
+    operatorId: FIRST_OPERATOR,
+    name: 'Administrator',
+    passwordHash: await hashPassword(password),
+    mustChange,
+    roles: ['administrator'],
+    at: atMs,
+  } as const;
+  const added = await execute(ledger, operatorDecider, stream, command, meta());
   if (added.kind === 'refused') return null; // Another gateway in the cluster was first.
   return { name: FIRST_OPERATOR, password };
 }

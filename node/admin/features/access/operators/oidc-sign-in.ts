@@ -37,13 +37,9 @@ type FinishResult =
   | { readonly kind: 'wait'; readonly waitMs: number }
   | typeof FAILED;
 
-export interface OidcSignIn {
-  /** `confirms` is the session being re-authenticated, or null for a new sign-in. */
-  begin(page: string, confirms: string | null): Promise<BeginResult>;
-  finish(back: { readonly ticket: string; readonly query: string }, address: string): Promise<FinishResult>;
-}
+export type OidcSignIn = ReturnType<typeof oidcSignIn>;
 
-export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcSignIn {
+export function oidcSignIn(deps: SignInDeps, operators: OperatorsService) {
   const lockout = createLockout();
   const configurationOf = cachedDiscovery(deps);
   const failed = (error: unknown): typeof FAILED => {
@@ -51,23 +47,23 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
     return FAILED;
   };
   return {
-    async begin(page, confirms) {
+    /** `confirms` is the session being re-authenticated, or null for a new sign-in. */
+    async begin(page: string, confirms: string | null): Promise<BeginResult> {
       const { provider } = deps.models.signIn.settings;
       if (!provider?.pages.includes(page)) return { kind: 'other-page' };
       try {
-        const { url, checks } = await authorizationUrl(
-          await configurationOf(provider),
-          provider,
-          page,
-          confirms !== null,
-        );
+        const configuration = await configurationOf(provider);
+        const { url, checks } = await authorizationUrl(configuration, provider, page, confirms !== null);
         const ticket = await sealTicket(deps, 'provider', { ...checks, issuer: provider.issuer, confirms });
         return { kind: 'go', url, state: checks.state, ticket };
       } catch (error) {
         return failed(error);
       }
     },
-    async finish({ ticket, query }, address) {
+    async finish(
+      { ticket, query }: { ticket: string; query: string },
+      address: string,
+    ): Promise<FinishResult> {
       const waitMs = lockout.attempt(networkOf(address), address, deps.nowMs());
       if (waitMs > 0) return { kind: 'wait', waitMs };
       try {
@@ -75,12 +71,8 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
         const pendingSignIn = await openTicket(deps, 'provider', ticket);
         if (!provider || pendingSignIn?.issuer !== provider.issuer)
           throw new Error('the sign-in was not started here, or has expired');
-        const providerUser = await completeAuthorization(
-          await configurationOf(provider),
-          provider,
-          query,
-          pendingSignIn,
-        );
+        const configuration = await configurationOf(provider);
+        const providerUser = await completeAuthorization(configuration, provider, query, pendingSignIn);
         lockout.succeeded(networkOf(address), address);
         const found = await operatorFor(deps, operators, provider, providerUser);
         if (found.kind === 'found')

@@ -32,13 +32,8 @@ export function operatorsService(deps: ServiceDeps) {
   const { operators, ownRoles: roles } = deps.models;
   const rowOf = (operator: KnownOperator): OperatorRow => {
     const { operatorId, name, ownRoles = [], status, mustChange, organisation = null } = operator;
-    const rights = {
-      roles: operator.roles,
-      ownRoles,
-      permissions: roles.permissionsOf(ownRoles),
-      organisation,
-    };
-    return { id: operatorId, name, ...rights, enabled: status === 'enabled', mustChange };
+    const rights = { roles: operator.roles, ownRoles, permissions: roles.permissionsOf(ownRoles) };
+    return { id: operatorId, name, ...rights, organisation, enabled: status === 'enabled', mustChange };
   };
   const requireKnownRoles = (names: readonly string[] = []): void => {
     const unknown = names.find((name) => !roles.all.has(name));

@@ -89,9 +89,7 @@ const GROUP_CHARS = 4;
 
 /** A password that can be read aloud and typed from paper: `kq7m-2xhd-…`. */
 export function readablePassword(): string {
-  const group = (): string =>
-    Array.from({ length: GROUP_CHARS }, () => READABLE_ALPHABET[randomInt(READABLE_ALPHABET.length)]).join(
-      '',
-    );
+  const character = () => READABLE_ALPHABET[randomInt(READABLE_ALPHABET.length)];
+  const group = (): string => Array.from({ length: GROUP_CHARS }, character).join('');
   return Array.from({ length: GROUPS }, group).join('-');
 }

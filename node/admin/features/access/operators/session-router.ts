@@ -5,11 +5,10 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
-import { ownSession } from './own-session.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
 import { sealTicket } from './sealed-values.ts';
 import { endSession, openSessions, sessionOf } from './sessions.ts';
-import { RECENT_MS } from './sign-in.ts';
+import { ownSession, RECENT_MS } from './sign-in.ts';
 import { passkeyResponse, twoFactorProcedures } from './two-factor-procedures.ts';
 
 const NAME_CHARS_MAX = 64;

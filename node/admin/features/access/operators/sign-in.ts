@@ -2,10 +2,16 @@
 
 import { randomBytes } from 'node:crypto';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
-import { isRunning, SESSION_IDLE_MS, type SignInMethod } from '#domain/admin/operators/session.ts';
+import {
+  isRunning,
+  SESSION_IDLE_MS,
+  type Session,
+  type SignInMethod,
+} from '#domain/admin/operators/session.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import type { Caller } from '#node/admin/server/api/context.ts';
+import type { AdminContext, Caller } from '#node/admin/server/api/context.ts';
 import { Authenticator, type Credentials } from './authenticator.ts';
 import { type OidcSignIn, oidcSignIn } from './oidc-sign-in.ts';
 import type { OperatorRow, OperatorsService } from './operators-service.ts';
@@ -157,3 +163,20 @@ export class SignIn {
     return { ...callerFrom(account, this.#access), mustSetUpFactor };
   }
 }
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminContext {
+    readonly signIn: SignIn;
+  }
+}
+
+/** The caller's session, for procedures that act on the caller's own account. */
+export function ownSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
+  const id = caller?.session?.id ?? '';
+  const session = sessionOf(signIn.deps, id);
+  if (session === null) throw new AdminRefusal('not-allowed', 'This requires signing in to the admin UI.');
+  return { ...session, id };
+}
+
+export const isOwnAccount = (method: Session['method']): boolean =>
+  method !== 'provider' && method !== 'break-glass';

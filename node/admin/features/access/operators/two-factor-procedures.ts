@@ -16,8 +16,8 @@ import { newPasskey, relyingPartyOf } from '#node/platform/auth/passkey.ts';
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
-import { isOwnAccount, ownSession } from './own-session.ts';
 import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
+import { isOwnAccount, ownSession } from './sign-in.ts';
 import { record } from './sign-in-deps.ts';
 import { factorsOf } from './sign-in-service.ts';
 
@@ -113,10 +113,8 @@ export const twoFactorProcedures = {
         throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
       }
       // Web Authentication §7.1: reject a credential ID that is already registered.
-      if (
-        deps.models.signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === created.id)) !==
-        null
-      ) {
+      const { signIn } = deps.models;
+      if (signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === created.id)) !== null) {
         throw new AdminRefusal('already-known', 'This passkey is already registered.');
       }
       const passkey = { id: created.id, publicKey: created.publicKey, name, origin: page };

@@ -47,13 +47,8 @@ export function organisationsService(deps: ServiceDeps) {
     const stepActor = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
     const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
     await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
-    await perform(
-      deps,
-      ruleSetDecider,
-      stream,
-      { type: 'PublishRuleBookDraft', at: by.atMs },
-      stepActor('publish'),
-    );
+    const publish = { type: 'PublishRuleBookDraft' as const, at: by.atMs };
+    await perform(deps, ruleSetDecider, stream, publish, stepActor('publish'));
   }
   return {
     /** The organisation named `first` is listed first. */

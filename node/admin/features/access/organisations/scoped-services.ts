@@ -32,28 +32,27 @@ export function scopedServices(
 ): (organisation: string) => ServiceView {
   return (organisation) => {
     const scope = scopeOf(models, organisation, past?.today);
-    const scopedOverrides: Partial<{ [Topic in keyof AdminServices]: Partial<AdminServices[Topic]> | null }> =
-      {
-        // Used only by the session procedure that changes the caller's own password.
-        operators: { setPassword: services.operators.setPassword },
-        organisations: {
-          list: async () => (await services.organisations.list()).filter(({ name }) => name === organisation),
-        },
-        tokens: services.tokens, // Its procedures check the caller's organisation.
-        disclose: services.disclose,
-        queue: scopedQueue(services.queue, scope),
-        directory: { names: async () => scopedDirectoryNames(models, scope) },
-        people: scopedUsers(services.people, scope),
-        deputies: scopedDelegates(services.deputies, scope),
-        certificates: scopedCertificates(services.certificates, scope),
-        policy: scopedPolicy(services.policy, scope),
-        pdf: scopedPdf(services.pdf, scope),
-        audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
-        past: services.past,
-        mailbox: null,
-      };
+    const overrides: { [Topic in keyof AdminServices]?: Partial<AdminServices[Topic]> | null } = {
+      // Used only by the session procedure that changes the caller's own password.
+      operators: { setPassword: services.operators.setPassword },
+      organisations: {
+        list: async () => (await services.organisations.list()).filter(({ name }) => name === organisation),
+      },
+      tokens: services.tokens, // Its procedures check the caller's organisation.
+      disclose: services.disclose,
+      queue: scopedQueue(services.queue, scope),
+      directory: { names: async () => scopedDirectoryNames(models, scope) },
+      people: scopedUsers(services.people, scope),
+      deputies: scopedDelegates(services.deputies, scope),
+      certificates: scopedCertificates(services.certificates, scope),
+      policy: scopedPolicy(services.policy, scope),
+      pdf: scopedPdf(services.pdf, scope),
+      audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
+      past: services.past,
+      mailbox: null,
+    };
     const trace = clusterTraces(queryGateways, scopedTraceView(scope));
-    return { services: scopedOverrides as AdminServices, trace };
+    return { services: overrides as AdminServices, trace };
   };
 }
 

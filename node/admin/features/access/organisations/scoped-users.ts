@@ -17,7 +17,6 @@ import { notFound, type Scope } from './scope.ts';
 
 const NO_SUCH_USER = 'There is no user with this address.';
 
-/** Delegates, restricted to one organisation. */
 export function scopedDelegates(delegates: DelegatesService, scope: Scope): DelegatesService {
   const requireInScope = (...addresses: string[]): void => {
     if (!addresses.every(scope.hasTyped)) throw notFound(NO_SUCH_USER);
@@ -68,10 +67,8 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
   return {
     async list(request) {
       const { rows } = await users.list(unpaged(request));
-      return paginate(
-        rows.filter(({ address }) => scope.has(address)),
-        request,
-      );
+      const visible = rows.filter(({ address }) => scope.has(address));
+      return paginate(visible, request);
     },
     async enroll(request, by) {
       requireEnrollable(request.address);
@@ -119,10 +116,8 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   return {
     async pairs(request) {
       const { rows } = await pdf.pairs(unpaged(request));
-      return paginate(
-        rows.filter(({ sender }) => scope.has(sender)),
-        request,
-      );
+      const visible = rows.filter(({ sender }) => scope.has(sender));
+      return paginate(visible, request);
     },
     pair: async (pair) => (isInScope(pair) ? pdf.pair(pair) : null),
     async show(request, by) {

@@ -19,13 +19,8 @@ export function rolesService(deps: ServiceDeps) {
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
     /** Creates or updates a role. The change applies from each holder's next request. */
     async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
-      await perform(
-        deps,
-        customRoleDecider,
-        customRoleStream(name),
-        { type: 'DefineRole', name, permissions },
-        by,
-      );
+      const command = { type: 'DefineRole', name, permissions } as const;
+      await perform(deps, customRoleDecider, customRoleStream(name), command, by);
     },
     async remove({ name }: { name: string }, by: Actor) {
       await awaitReadModels(deps); // Include assignments just made on another gateway.

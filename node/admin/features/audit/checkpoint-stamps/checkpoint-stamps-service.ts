@@ -42,7 +42,6 @@ export function checkpointStampAlerts({ checkpointStamps }: ReadModels): AlertSo
   return () => {
     const { everyMinutes, stamps } = checkpointStamps;
     if (everyMinutes === null || !stamps.failure) return [];
-    const { why } = stamps.failure;
-    return [createAlert('amber', 'log-not-stamped', { why })];
+    return [createAlert('amber', 'log-not-stamped', { why: stamps.failure.why })];
   };
 }

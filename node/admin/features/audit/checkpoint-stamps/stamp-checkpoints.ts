@@ -41,18 +41,12 @@ export function checkpointStampJob(
     const decision = stampsDecider.decide(command, stamps);
     const [event] = decision.kind === 'accepted' ? decision.events : [];
     if (!event) return;
-    const meta = {
-      requestId: randomUUID(),
-      actor: `node/${deps.settings.node}`,
-      reason: '',
-      atMs: event.at,
-    };
+    const meta = { requestId: randomUUID(), actor: `node/${deps.settings.node}`, reason: '', atMs: event.at };
     const draft = toNewEvent(stampsDecider, STAMPS_STREAM, event, meta, 0);
-    await appendWithRetry(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch(
-      (error) => {
-        if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.
-      },
-    );
+    const expected = { stream: STAMPS_STREAM, version: stamps.version };
+    await appendWithRetry(ledger, [draft], expected).catch((error) => {
+      if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.
+    });
     await awaitReadModels(deps);
   };
 }

@@ -92,10 +92,8 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
   async function newSecretWord(): Promise<CloudToken> {
-    const word = Array.from(
-      { length: SECRET_CHARS },
-      () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)],
-    ).join('');
+    const character = () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)];
+    const word = Array.from({ length: SECRET_CHARS }, character).join('');
     return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealSecret(word) };
   }
 

@@ -118,8 +118,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
       const mails = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
       const last = mails
         .flatMap((mail) => mail.parts.sent)
-        .filter(({ event }) => REPLY_EVENTS.includes(event))
-        .at(-1);
+        .findLast(({ event }) => REPLY_EVENTS.includes(event));
       if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
       await wait(POLL_MS);
     }

@@ -169,9 +169,7 @@ function tailOf(path: string): string {
 async function affectedMessages(
   folder: string,
   ruleFor: FindRule,
-  listenerEndpoint: (
-    listener: string,
-  ) => { readonly localAddress: string; readonly localPort: number } | null,
+  listenerEndpoint: (listener: string) => { localAddress: string; localPort: number } | null,
   sinceMs: number,
 ): Promise<MissedMails[]> {
   const missed = new Map<string, MissedMails>();

@@ -78,11 +78,8 @@ export function mailboxService(deps: ServiceDeps) {
       const mail = await find(id);
       if (!mail) return null;
       const { raw } = await call<{ raw: Uint8Array }>('get', { id });
-      return mailOf(
-        mail,
-        raw,
-        await call<PartnerReading>('open', { id, known: keysKnownToRecipient(deps, mail) }),
-      );
+      const reading = await call<PartnerReading>('open', { id, known: keysKnownToRecipient(deps, mail) });
+      return mailOf(mail, raw, reading);
     },
     /** Sends a message from the demo user to the demo recipient through the gateway. */
     sendSample: ({ technology }: { technology: 'smime' | 'openpgp' }) => sendSample(deps, technology),

@@ -107,9 +107,8 @@ export function devicesService(deps: ServiceDeps) {
       runCommand(name, { type: 'DropDevicePasswords' }, by),
     /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
     async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
-      const host = `${requireDevice(name)
-        .name.replace(/[^a-z0-9]+/g, '-')
-        .replace(/-$/, '')}.devices.${settings.hostname}`;
+      const label = requireDevice(name).name.replace(/[^a-z0-9]+/g, '-');
+      const host = `${label.replace(/-$/, '')}.devices.${settings.hostname}`;
       const issued = await issueDeviceCertificate({ ledger, keys }, host, by).catch(throwRefusal);
       if (!issued) throw new AdminRefusal('unavailable', 'The gateway does not have its own CA yet.');
       const { sha256, ...identity } = issued;

@@ -179,12 +179,8 @@ async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Ac
   const generated = await Promise.all(
     KEY_TYPES.map(async ({ algorithm, suffix, key }, index) => {
       const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', by);
-      const facts: DkimKey = {
-        algorithm,
-        selector: `${name}${suffix}`,
-        keyId,
-        publicKey: toBase64Url(publicKey),
-      };
+      const selector = `${name}${suffix}`;
+      const facts: DkimKey = { algorithm, selector, keyId, publicKey: toBase64Url(publicKey) };
       return { draft: draft(index), facts };
     }),
   );
@@ -197,10 +193,8 @@ async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Ac
   const events = decision.events.map((event, index) =>
     toNewEvent(dkimDecider, stream, event, by, generated.length + index),
   );
-  await appendWithRetry(deps.ledger, [...generated.map(({ draft }) => draft), ...events], {
-    stream,
-    version: stored.length,
-  });
+  const drafts = [...generated.map(({ draft }) => draft), ...events];
+  await appendWithRetry(deps.ledger, drafts, { stream, version: stored.length });
 }
 
 function rowOf(domain: string, { name, status, since, keys }: DkimKeys): DkimKeysRow {

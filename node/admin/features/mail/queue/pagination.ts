@@ -58,10 +58,7 @@ export function mergePages<Row>(
   cursorOf: CursorOf<Row>,
   request: CursorRequest,
 ): WaitingPage<Row & { readonly gateway: string }> {
-  return pageAfterCursor(
-    lists.flatMap(({ name, list }) => list.rows.map((row) => ({ ...row, gateway: name }))),
-    cursorOf,
-    request,
-    lists.some(({ list }) => list.next !== null),
-  );
+  const rows = lists.flatMap(({ name, list }) => list.rows.map((row) => ({ ...row, gateway: name })));
+  const hasMore = lists.some(({ list }) => list.next !== null);
+  return pageAfterCursor(rows, cursorOf, request, hasMore);
 }

@@ -9,33 +9,33 @@ interface Counter {
   readonly name: string;
   readonly help: string;
   /** The first word of its keys in the totals; the remaining words are the values of `labels`. */
-  readonly word: string;
+  readonly keyPrefix: string;
   readonly labels: readonly string[];
   /** Keys that are exported from the start, because Prometheus sees no increase in a series that begins at 1. */
-  readonly usual: readonly string[];
+  readonly initialKeys: readonly string[];
 }
 
 const COUNTERS: readonly Counter[] = [
   {
     name: 'sealgate_received_mails_total',
     help: 'Messages accepted by SMTP, by zone of origin',
-    word: 'received',
+    keyPrefix: 'received',
     labels: ['zone'],
-    usual: ['received inside', 'received outside'],
+    initialKeys: ['received inside', 'received outside'],
   },
   {
     name: 'sealgate_refusals_total',
     help: 'Connections, commands and messages rejected during the SMTP session',
-    word: 'refused',
+    keyPrefix: 'refused',
     labels: [],
-    usual: ['refused'],
+    initialKeys: ['refused'],
   },
   {
     name: 'sealgate_mails_total',
     help: 'Policy decisions, one per recipient; protection is as sent, or as received for incoming mail',
-    word: 'decided',
+    keyPrefix: 'decided',
     labels: ['direction', 'protection', 'outcome'],
-    usual: ['outgoing', 'incoming'].flatMap((direction) => [
+    initialKeys: ['outgoing', 'incoming'].flatMap((direction) => [
       ...PROTECTION_KINDS.map((protection) => `decided ${direction} ${protection} passed`),
       ...['held', 'returned'].map((outcome) => `decided ${direction} none ${outcome}`),
     ]),
@@ -43,18 +43,16 @@ const COUNTERS: readonly Counter[] = [
   {
     name: 'sealgate_delivery_attempts_total',
     help: 'Delivery attempts to the next hop',
-    word: 'sent',
+    keyPrefix: 'sent',
     labels: ['outcome'],
-    usual: ['sent delivered', 'sent deferred', 'sent bounced'],
+    initialKeys: ['sent delivered', 'sent deferred', 'sent bounced'],
   },
 ];
 
 export function flowMetrics({ totals, transit }: FlowTotals): string {
-  const counters = COUNTERS.flatMap(({ name, help, word: keyPrefix, labels, usual: initialKeys }) => {
-    const keys = new Set([
-      ...initialKeys,
-      ...Object.keys(totals).filter((key) => key.split(' ')[0] === keyPrefix),
-    ]);
+  const counters = COUNTERS.flatMap(({ name, help, keyPrefix, labels, initialKeys }) => {
+    const countedKeys = Object.keys(totals).filter((key) => key.split(' ')[0] === keyPrefix);
+    const keys = new Set([...initialKeys, ...countedKeys]);
     const samples = [...keys].map((key) => {
       const pairs = labels.map((label, index) => `${label}="${key.split(' ')[index + 1]}"`);
       return `${name}${pairs.length > 0 ? `{${pairs}}` : ''} ${totals[key] ?? 0}`;

@@ -62,9 +62,8 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', 'engine-large', { megabytes, quota, heldBy });
   }
   if (spool.freeBytes < Math.max(FREE_BYTES_WARN, 2 * spool.freeBytesMin)) {
-    raise(isFull(status) ? 'red' : 'amber', 'spool-nearly-full', {
-      megabytes: Math.floor(spool.freeBytes / MEGABYTE),
-    });
+    const megabytes = Math.floor(spool.freeBytes / MEGABYTE);
+    raise(isFull(status) ? 'red' : 'amber', 'spool-nearly-full', { megabytes });
   }
   if (spool.damaged > 0) raise('red', 'mails-damaged', { count: spool.damaged });
   if (spool.undecided > 0) raise('amber', 'mails-held', { count: spool.undecided });
@@ -85,10 +84,8 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   const seats = seatsConcern(status.seats);
   if (seats !== null) {
     const { taken, limit } = status.seats;
-    raise('amber', seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken', {
-      taken,
-      limit: limit ?? 0,
-    });
+    const code = seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken';
+    raise('amber', code, { taken, limit: limit ?? 0 });
   }
   for (const { code, ...facts } of status.directories)
     raise(code === 'directory-stale' ? 'red' : 'amber', code, { ...facts });
@@ -96,10 +93,8 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });
   }
   if (queue.oldestMs !== null && nowMs - queue.oldestMs > QUEUE_OLD_MS) {
-    raise('amber', 'queue-stuck', {
-      count: queue.waiting,
-      hours: Math.floor((nowMs - queue.oldestMs) / 3_600_000),
-    });
+    const hours = Math.floor((nowMs - queue.oldestMs) / 3_600_000);
+    raise('amber', 'queue-stuck', { count: queue.waiting, hours });
   }
   for (const { reason, mails } of status.line.waits) {
     raise('amber', 'mails-waiting', { count: mails, reason });

@@ -184,15 +184,13 @@ function templateDomain({ models }: ServiceDeps, text: string): string {
 
 /** Includes pairs that have only an invitation so far. */
 function allPairs({ models }: ServiceDeps): PdfPair[] {
-  const pairs = [...models.pdf.pairs()];
   const invited = [...models.pdf.openInvitations()].filter(
     ({ sender, recipient }) => models.pdf.pair(sender, recipient).passwords.length === 0,
   );
-  const empty = pdfPairDecider.zero;
   return [
-    ...pairs,
+    ...models.pdf.pairs(),
     ...invited.map(({ sender, recipient }) => ({
-      ...empty,
+      ...pdfPairDecider.zero,
       sender: addressKey(sender),
       recipient: addressKey(recipient),
     })),

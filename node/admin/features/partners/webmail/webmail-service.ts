@@ -7,11 +7,7 @@ import {
   type WebmailPolicy,
   webmailPolicyDecider,
 } from '#domain/partners/webmail/webmail-policy.ts';
-import {
-  type WebmailServerCommand,
-  webmailServerDecider,
-  webmailServerStream,
-} from '#domain/partners/webmail/webmail-server.ts';
+import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import {
@@ -29,7 +25,6 @@ import {
   refusal,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
 } from '#node/admin/server/api/service-deps.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
@@ -114,22 +109,11 @@ const REFUSALS: Readonly<Record<Exclude<RecallResult, 'asked'>, string>> = {
   gone: 'The message is no longer in the mailbox.',
 };
 
-interface WebmailDeps extends ServiceDeps {
-  readonly traces: ClusterTraces;
-}
-
 export type WebmailService = ReturnType<typeof webmailService>;
 
-export function webmailService(deps: WebmailDeps) {
+export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTraces }) {
   const { models, keys, layout, traces, settings } = deps;
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
-  const runCommand = async (
-    name: string,
-    command: Undated<WebmailServerCommand>,
-    by: Actor,
-  ): Promise<void> => {
-    await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
-  };
   const { webmail, pdf } = models;
   /** Resets or reopens an account, and returns its new password. */
   async function withNewPassword(
@@ -197,11 +181,8 @@ export function webmailService(deps: WebmailDeps) {
         .find(({ protection }) => protection === 'webmail');
       if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
       const message = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
-      const result = await recallMessage(
-        { ...deps, node: settings.node },
-        { ...message, by: 'operator' },
-        by,
-      ).catch(throwRefusal);
+      const ports = { ...deps, node: settings.node };
+      const result = await recallMessage(ports, { ...message, by: 'operator' }, by).catch(throwRefusal);
       if (result !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[result]);
     },
     async servers(): Promise<readonly WebmailServerRow[]> {
@@ -225,10 +206,13 @@ export function webmailService(deps: WebmailDeps) {
         secret: await sealSecret(secret),
         key: await sealSecret(key),
       };
-      await runCommand(name, { type: 'AddWebmailServer', name, server }, by);
+      const command = { type: 'AddWebmailServer', name, server } as const;
+      await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
     },
-    removeServer: ({ name }: { name: string }, by: Actor) =>
-      runCommand(name, { type: 'RemoveWebmailServer' }, by),
+    async removeServer({ name }: { name: string }, by: Actor) {
+      const command = { type: 'RemoveWebmailServer' } as const;
+      await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
+    },
     policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
     async setPolicy({ policy }: { policy: WebmailPolicy }, by: Actor) {
       const command = { type: 'SetWebmailPolicy', policy } as const;

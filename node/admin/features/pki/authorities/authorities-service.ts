@@ -106,7 +106,6 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
   };
 }
 
-/** Most recently seen first. */
 async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256 }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
@@ -220,8 +219,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       return { pem: requestPem(done.request) };
     },
     async requestAuthority(by: Actor): Promise<WaitingRequest> {
-      const request = await authority.requestAuthority(by).catch(throwRefusal);
-      return toPendingRequest(request);
+      return toPendingRequest(await authority.requestAuthority(by).catch(throwRefusal));
     },
     async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
       await perform(deps, issuingDecider, ISSUING_STREAM, { type: 'DropAuthorityRequest', authorityId }, by);

@@ -48,10 +48,7 @@ export function issuanceService(deps: ServiceDeps) {
   const currentState = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
   const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
     [...peopleToReissue(models, scope, before, issuedAt)].length;
-  const runCommand = async (
-    command: Undated<Parameters<typeof reissueDecider.decide>[0]>,
-    by: Actor,
-  ): Promise<void> => {
+  const runCommand = async (command: Undated<Parameters<typeof reissueDecider.decide>[0]>, by: Actor) => {
     await perform(deps, reissueDecider, REISSUE_STREAM, command, by);
   };
 

@@ -127,13 +127,13 @@ export function issuersService(deps: Deps) {
         throw new AdminRefusal('malformed', 'A contact address applies only to ACME servers.');
       }
       const identity = protocol === 'est' ? await identityOf(change, url) : null;
-      const issuer = {
+      const command = {
+        type: 'SetExternalIssuer' as const,
         ...{ domain, protocol, url, trust },
         user: await userOf(change, url),
         ...(protocol === 'acme' && { account: await accountOf(change, url) }),
         ...(identity && { identity }),
       };
-      const command = { type: 'SetExternalIssuer', ...issuer } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     async remove({ domain }: { domain: string }, by: Actor) {

@@ -68,7 +68,6 @@ export function certificatesService(deps: CertificatesDeps) {
   const rowDeps = (): RowDeps => {
     const nowMs = clockOf(deps);
     const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
-    const isTrusted = (authority: KnownCertificate): boolean => isTrustedAuthority(models, authority);
     const isListed = ({ facts }: KnownCertificate): boolean =>
       facts.addresses.some((item) =>
         models.clientCertificates.of(item, models.directory).includes(facts.sha256),
@@ -76,7 +75,7 @@ export function certificatesService(deps: CertificatesDeps) {
     return {
       validator: deps.validator,
       nowMs,
-      isTrustedAuthority: isTrusted,
+      isTrustedAuthority: (authority) => isTrustedAuthority(models, authority),
       isListed,
       undecided,
       isPast: deps.past !== undefined,

@@ -25,10 +25,7 @@ export async function importCertificate(
   const facts = factsOfCertificate(certificate, keyId);
   const base = entryOf(facts);
   const known = deps.models.certificates.get(facts.sha256);
-  if (known) {
-    const { outcome, note } = await trustKnown(deps, known, by, index);
-    return { ...base, outcome, note };
-  }
+  if (known) return { ...base, ...(await trustKnown(deps, known, by, index)) };
   const command = {
     type: 'ImportCertificate' as const,
     ...facts,

@@ -88,9 +88,9 @@ async function keyToImport(
   const known =
     'fingerprint' in key && key.userIds.length === 0 && deps.models.partnerKeys.get(key.fingerprint);
   if (!known) return key;
-  const { mergeKey: withNewerCopy } = await openPgpMerging();
+  const { mergeKey } = await openPgpMerging();
   const stored = fromBase64Url(known.facts.publicKey);
-  return describedKey((await withNewerCopy(stored, input, atMs)) ?? stored, atMs);
+  return describedKey((await mergeKey(stored, input, atMs)) ?? stored, atMs);
 }
 
 async function revokedKey(

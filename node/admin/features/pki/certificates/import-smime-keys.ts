@@ -80,10 +80,8 @@ export async function importSmimeKey(
   const known = deps.models.certificates
     .ofKey(publicKeySha256)
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
-  const matchingCertificates = [...certificates, ...known].filter(
-    (c) => c.publicKeySha256 === publicKeySha256,
-  );
-  const facts = matchingCertificates.map((certificate) => factsOfCertificate(certificate, null));
+  const matching = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
+  const facts = matching.map((certificate) => factsOfCertificate(certificate, null));
   const rejected = (label: string, note: string): ImportedSmimeKey => ({
     entry: refusedKey(label, note),
     publicKeySha256,
@@ -126,14 +124,13 @@ export async function importSmimeKey(
     notes.push('It is used only for decryption; another certificate is used for signing.');
   if (externalAddresses.length > 0)
     notes.push(`Not used for ${externalAddresses.join(', ')}: not in any of your mail domains.`);
-  const outcome = isNew ? 'imported' : 'already-known';
-  const entry = {
+  const entry: ImportEntry = {
     what: 'private-key',
     name: people.join(', '),
-    outcome,
+    outcome: isNew ? 'imported' : 'already-known',
     note: notes.join(' '),
     id: null,
-  } as const;
+  };
   return { entry, publicKeySha256, keyId, people };
 }
 

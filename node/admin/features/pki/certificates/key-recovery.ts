@@ -231,9 +231,6 @@ async function fileOf(files: readonly NamedFile[], address: string): Promise<Exp
     const mediaType = only.name.endsWith('.p12') ? MEDIA_TYPES.p12 : MEDIA_TYPES.asc;
     return { fileName: only.name, mediaType, bytes: only.bytes };
   }
-  return {
-    fileName: `${exportName([address], '')}.zip`,
-    mediaType: 'application/zip',
-    bytes: await zipOf(files),
-  };
+  const fileName = `${exportName([address], '')}.zip`;
+  return { fileName, mediaType: 'application/zip', bytes: await zipOf(files) };
 }

@@ -93,10 +93,9 @@ async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise
 
 /** Programs that write UTF-8 names often omit the flag. Other names use the DOS code page, as the format specifies. */
 function nameOf({ generalPurposeBitFlag, fileNameRaw, extraFields }: Entry): string {
-  const bytes = fileNameRaw;
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll('\\', '/');
+    return new TextDecoder('utf-8', { fatal: true }).decode(fileNameRaw).replaceAll('\\', '/');
   } catch {
-    return getFileNameLowLevel(generalPurposeBitFlag, bytes, extraFields, false);
+    return getFileNameLowLevel(generalPurposeBitFlag, fileNameRaw, extraFields, false);
   }
 }

@@ -132,7 +132,7 @@ function splitFiles({ certificates, openPgp }: FoundKeys): Uint8Array[] {
   const keys = openPgp.flatMap((file) => {
     try {
       const binaries = isArmoured(file) ? [...readArmour(file)].map(({ binary }) => binary) : [file];
-      return binaries.flatMap((binary) => splitKeys(binary).keys.map(({ octets: bytes }) => bytes));
+      return binaries.flatMap((binary) => splitKeys(binary).keys.map(({ octets }) => octets));
     } catch (error) {
       if (error instanceof OpenPgpError) return [];
       throw error;

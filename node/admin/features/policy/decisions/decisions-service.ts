@@ -93,15 +93,15 @@ export function mergeTrials(
     }
   }
   const unknown = new Map<string, number>();
-  for (const { asked: request } of tried.flatMap((item) => item.unknown).filter(isInRange))
-    unknown.set(request, (unknown.get(request) ?? 0) + 1);
+  for (const { asked: fact } of tried.flatMap((item) => item.unknown).filter(isInRange))
+    unknown.set(fact, (unknown.get(fact) ?? 0) + 1);
   return {
     mails: mails.length,
     recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
     sinceMs,
     changed,
     groups: [...groups.values()].sort(byImportance).slice(0, GROUPS_MAX),
-    unknown: [...unknown].map(([request, recipients]) => ({ asked: request, recipients })),
+    unknown: [...unknown].map(([fact, recipients]) => ({ asked: fact, recipients })),
   };
 }
 
@@ -165,11 +165,9 @@ export function decisionsService(deps: DecisionsDeps) {
         COMPARE_TIMEOUT_MS,
       );
       const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
+      const trials = tried.flatMap(({ mails }) => mails ?? []);
       return {
-        ...mergeTrials(
-          tried.flatMap(({ mails }) => mails ?? []),
-          mailsMax,
-        ),
+        ...mergeTrials(trials, mailsMax),
         silent: tried.filter(({ mails }) => !mails).map(({ name }) => name),
         keptDays: deps.settings.protect.decisionsKeptDays,
       };

@@ -62,14 +62,8 @@ export function noticePreview(
     }
     case 'alert': {
       const recipients = [{ address: SAMPLE_RECIPIENT, rule: '…' }];
-      return alertText({
-        language,
-        sender,
-        recipients,
-        receivedAtMs: nowMs,
-        traceId: 'gateway-1.1.01J…',
-        own,
-      });
+      const traceId = 'gateway-1.1.01J…';
+      return alertText({ language, sender, recipients, receivedAtMs: nowMs, traceId, own });
     }
     case 'returned':
     case 'failed':

@@ -77,12 +77,8 @@ async function outerHeader(
 ): Promise<TriedCopy['header']> {
   const { sign, encrypt, headers } = copy.protection;
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
-  const version: Version = {
-    octets: mail.octets,
-    entity: mail.entity,
-    verdict: NO_PROTECTION,
-    opened: false,
-  };
+  const { octets, entity } = mail;
+  const version: Version = { octets, entity, verdict: NO_PROTECTION, opened: false };
   const group = {
     index: 0,
     copy,

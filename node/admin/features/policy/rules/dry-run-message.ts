@@ -163,14 +163,9 @@ const composedInput = (mail: DryRunMail, hostname: string): RawMessage => ({
 function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | string {
   const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
-  const envelopeRecipients = recipients.length > 0 ? recipients : file.recipients;
-  if (envelopeRecipients.length === 0)
-    return 'The message has no recipients. Specify at least one to test with.';
-  return {
-    octets: file.octets,
-    sender: sender === '' ? file.sender : sender,
-    recipients: envelopeRecipients,
-  };
+  const to = recipients.length > 0 ? recipients : file.recipients;
+  if (to.length === 0) return 'The message has no recipients. Specify at least one to test with.';
+  return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: to };
 }
 
 /** Prepends the header fields that `receive` adds. */

@@ -62,11 +62,9 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     const about = approvalDetails(command, saved);
     if (about === null) await run();
     else {
-      const action = {
-        about: { ...about, ...(organisation && { organisation }) },
-        exactly: { stream, version },
-      };
-      await withApproval(deps, { act: 'publish-rules', ...action }, by, run);
+      const details = { ...about, ...(organisation && { organisation }) };
+      const action = { act: 'publish-rules', about: details, exactly: { stream, version } } as const;
+      await withApproval(deps, action, by, run);
     }
   };
   return {
@@ -161,10 +159,8 @@ async function explain(
     if (!signs || author === null || people.mayHaveSeat(author)) return decision;
     // The pipeline would discover this when it looks for signing keys.
     const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });
-    const result = describePlan({
-      end: { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' },
-      copies: [],
-    });
+    const end = { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' } as const;
+    const result = describePlan({ end, copies: [] });
     return { ...decision, actions: [formatReason(step)], actionCodes: [step], copies: [], ...result };
   });
 }

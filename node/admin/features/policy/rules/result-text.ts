@@ -14,11 +14,10 @@ const resultOf = (result: string, resultCode: Reason): Required<PlanResult> => (
 export function describePlan({ end, copies }: Pick<RecipientPlan, 'end' | 'copies'>): Required<PlanResult> {
   if (end.kind === 'hold')
     return resultOf(`held: ${end.reason}`, reason('result.held', { cause: failureReason(end.reason) }));
-  if (end.kind === 'back-to-sender')
-    return resultOf(
-      `back to the sender: ${end.failure}`,
-      reason('result.bounced', { cause: failureReason(end.failure) }),
-    );
+  if (end.kind === 'back-to-sender') {
+    const cause = failureReason(end.failure);
+    return resultOf(`back to the sender: ${end.failure}`, reason('result.bounced', { cause }));
+  }
   if (end.kind === 'deleted') return resultOf('deleted', reason('result.deleted'));
   const each = copies.map(describeCopy);
   return resultOf(each.map((one) => one.result).join('; '), joinReasons(each.map((one) => one.resultCode)));
@@ -43,16 +42,13 @@ function describeProtection({
   if (encrypt === 'webmail') return resultOf('into the mailbox in webmail', reason('result.webmail'));
   if (encrypt) {
     const code = sign ? 'result.encryptedSigned' : 'result.encrypted';
-    return resultOf(
-      `encrypted by ${encrypt}${sign ? ', signed' : ''}`,
-      reason(code, { method: methodName(encrypt) }),
-    );
+    const result = `encrypted by ${encrypt}${sign ? ', signed' : ''}`;
+    return resultOf(result, reason(code, { method: methodName(encrypt) }));
   }
-  if (sign)
-    return resultOf(
-      `signed by ${sign}, not encrypted`,
-      reason('result.signed', { method: methodName(sign) }),
-    );
+  if (sign) {
+    const code = reason('result.signed', { method: methodName(sign) });
+    return resultOf(`signed by ${sign}, not encrypted`, code);
+  }
   return decrypt
     ? resultOf('opened and delivered', reason('result.decrypted'))
     : resultOf('in clear', reason('result.unencrypted'));

@@ -77,16 +77,11 @@ export class BackupRunner {
         'not-allowed',
         'Set up backups first: they need a public key and a destination.',
       );
-    const gateway = deps.settings.node;
     let madeAtMs = by.atMs; // Backup names have a resolution of one second.
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
     const name = backupName(node, madeAtMs);
-    const command = {
-      type: 'BeginBackup',
-      gateway,
-      keys: plan.keys,
-      place: targetLocation(plan.target),
-    } as const;
+    const place = targetLocation(plan.target);
+    const command = { type: 'BeginBackup', gateway: deps.settings.node, keys: plan.keys, place } as const;
     await perform(deps, backupDecider, backupStream(name), command, by);
     const onProgress = (progress: BackupProgress): void => {
       this.progress = progress;

@@ -80,9 +80,8 @@ export async function removeExpired(
       if (tested.size === RETAINED_BACKUPS_MIN) break;
       if (hasPassed(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
     }
-    for (const { name } of expiredBackups(ownBackups, newBackup.keepDays, newBackup.madeAtMs, (item) =>
-      tested.has(item.name),
-    )) {
+    const isTested = (backup: { name: string }): boolean => tested.has(backup.name);
+    for (const { name } of expiredBackups(ownBackups, newBackup.keepDays, newBackup.madeAtMs, isTested)) {
       await store.remove(name);
       log.info({ backup: name }, 'old backup removed');
     }

@@ -82,7 +82,6 @@ export function conditionOf(
 ): ClusterCondition | null {
   if (view.mode === 'single') return null;
   const shadow = shadowModeOf(spool.shadow, view);
-  const { self } = view;
   const refusing = copies?.refusing ?? false;
-  return clusterCondition({ self, members, obstacle: log.obstacle, shadow, refusing });
+  return clusterCondition({ self: view.self, members, obstacle: log.obstacle, shadow, refusing });
 }

@@ -1,6 +1,6 @@
 /** Procedures for cluster membership and status. */
 import { z } from 'zod';
-import { approvedReason } from '#node/admin/features/access/approvals/second-operator.ts';
+import { approvedReason } from '#node/admin/features/access/approvals/require-approval.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,

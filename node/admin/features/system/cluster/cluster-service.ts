@@ -98,10 +98,8 @@ export function clusterService(
         mapErrors(cluster.view()).then((view) => uncopiedMessages(view, others)),
       ]);
       const describe = status.condition === 'superseded' ? leftBehindText : uncopiedText;
-      const warnings = [
-        ...status.warnings,
-        ...(settings.spool.shadow === 'off' ? [] : uncopied.map(describe)),
-      ];
+      const uncopiedWarnings = settings.spool.shadow === 'off' ? [] : uncopied.map(describe);
+      const warnings = [...status.warnings, ...uncopiedWarnings];
       return { ...status, warnings, uncopied, replacement: await mapErrors(replacementOf(status)) };
     },
     ...replacing,
@@ -129,12 +127,9 @@ export function clusterService(
       // A joining gateway receives every private key. A user of the local command line has access to them already.
       if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
         await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
+      const issue = () => cluster.token(role, by);
       const { text, expiresAtMs } = await mapErrors(
-        retryFor(
-          () => cluster.token(role, by),
-          TOKEN_TIMEOUT_MS,
-          ({ code }) => TRANSIENT_CODES.has(code),
-        ),
+        retryFor(issue, TOKEN_TIMEOUT_MS, ({ code }) => TRANSIENT_CODES.has(code)),
       );
       return { token: text, expiresAtMs, address: await joinAddress() };
     },

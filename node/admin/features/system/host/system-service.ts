@@ -83,12 +83,12 @@ export function systemService(deps: SystemDeps, status: StatusService) {
         const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: response?.state ?? null };
       });
-      const localRow = machineState(deps, status).then((state) => ({
+      const local = machineState(deps, status).then((state) => ({
         name: settings.node,
         isThis: true,
         state,
       }));
-      return Promise.all([localRow, ...rows]);
+      return Promise.all([local, ...rows]);
     },
     /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
     async act(gateway: string | undefined, request: MachineRequest, by: Actor) {

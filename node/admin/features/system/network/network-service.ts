@@ -84,11 +84,8 @@ export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
     async view(): Promise<NetworkView> {
       const state = await daemon?.state().catch(() => null);
       if (state) return { state, readOnly: null, ...(await trialsOf(daemon)) };
-      return {
-        state: await readNetwork('/'),
-        readOnly: daemon ? 'not-running' : 'no-appliance',
-        ...NO_TRIALS,
-      };
+      const readOnly = daemon ? 'not-running' : 'no-appliance';
+      return { state: await readNetwork('/'), readOnly, ...NO_TRIALS };
     },
     /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
     async try(

@@ -149,10 +149,8 @@ async function authorise(
   if (status === 'valid') return;
   const challenge = challenges.find(({ type }) => type === 'http-01');
   if (!challenge?.token) throw new Error('the CA does not offer an HTTP challenge (http-01)');
-  keyAuthorizations.set(
-    `${CHALLENGE_PATH}${challenge.token}`,
-    `${challenge.token}.${context.session.thumbprint}`,
-  );
+  const { token } = challenge;
+  keyAuthorizations.set(`${CHALLENGE_PATH}${token}`, `${token}.${context.session.thumbprint}`);
   await post(context, challenge.url, {});
   const result = await pollUntilSettled(context, url, authorizationSchema);
   if (result.status === 'valid') return;
@@ -184,20 +182,17 @@ export async function orderByAcme(
   const keyAuthorizations = new Map<string, string>();
   const close = await serveChallenges(request, keyAuthorizations);
   try {
-    const context = {
-      session: await openSession(ports, { ...request, url: request.directory }, request),
-      stopped,
-    };
+    const session = await openSession(ports, { ...request, url: request.directory }, request);
+    const context = { session, stopped };
     const identifiers = request.names.map((value) => ({ type: 'dns', value }));
-    const orderResponse = await post(context, context.session.newOrder, { identifiers });
+    const orderResponse = await post(context, session.newOrder, { identifiers });
     const url = parseResponse(httpsUrl, orderResponse.headers.location?.[0]);
     const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(orderResponse));
     for (const authorization of authorizations) await authorise(context, authorization, keyAuthorizations);
     await pollUntilSettled(context, url, orderSchema);
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    await post(context, finalize, {
-      csr: Buffer.from(await buildCsr(request.names, key)).toString('base64url'),
-    });
+    const csr = Buffer.from(await buildCsr(request.names, key)).toString('base64url');
+    await post(context, finalize, { csr });
     const { certificate, error } = await pollUntilSettled(context, url, orderSchema);
     if (!certificate)
       throw new Error(

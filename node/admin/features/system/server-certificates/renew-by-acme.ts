@@ -36,17 +36,11 @@ async function run(
   try {
     const identity = await orderByAcme(deps, order, stopped);
     if (!isCurrent()) return;
-    const [fromMs, toMs] = [
-      identity.certificate.validFromDate.getTime(),
-      identity.certificate.validToDate.getTime(),
-    ];
+    const fromMs = identity.certificate.validFromDate.getTime();
+    const toMs = identity.certificate.validToDate.getTime();
     const dueAtMs = Math.max(Math.round(fromMs + (toMs - fromMs) * RENEW_AFTER), nowMs() + RETRY_MS);
-    const by = {
-      actor: 'system',
-      reason: `ordered from ${order.directory}`,
-      requestId: randomUUID(),
-      atMs: nowMs(),
-    };
+    const reason = `ordered from ${order.directory}`;
+    const by = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
     // Save before installing, which may restart this process.
     saved = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
     saveAcmeOrder(layout, server, saved);

@@ -121,13 +121,11 @@ async function orderOf(
   const previousOrder = before?.directory === options.directory ? before : null;
   const newKey = (): object =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
+  const trust = trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('');
   return {
     ...options,
     id,
-    trust:
-      trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('') ??
-      previousOrder?.trust ??
-      null,
+    trust: trust ?? previousOrder?.trust ?? null,
     key: previousOrder?.key ?? (await sealSecret(JSON.stringify(newKey()))),
     user: account
       ? { name: account.id, password: await sealSecret(account.key) }

@@ -31,16 +31,9 @@ const wrongPassword = (): AdminRefusal =>
 
 function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
   const key = Buffer.from(bytes);
-  const forms = [
-    { key, passphrase },
-    ...(['pkcs8', 'pkcs1', 'sec1'] as const).map((type) => ({
-      key,
-      passphrase,
-      type,
-      format: 'der' as const,
-    })),
-  ];
-  for (const form of forms) {
+  const derTypes = ['pkcs8', 'pkcs1', 'sec1'] as const;
+  const derForms = derTypes.map((type) => ({ key, passphrase, type, format: 'der' as const }));
+  for (const form of [{ key, passphrase }, ...derForms]) {
     try {
       return createPrivateKey(form);
     } catch {
@@ -133,10 +126,8 @@ export function identityIn(
     );
   const { certificate, key } = pair;
   checkUsable(certificate, nowMs);
-  const pem = [
-    ...chainOf(certificate, certificates, nowMs),
-    key.export({ type: 'pkcs8', format: 'pem' }),
-  ].join('');
+  const chain = chainOf(certificate, certificates, nowMs);
+  const pem = [...chain, key.export({ type: 'pkcs8', format: 'pem' })].join('');
   try {
     createSecureContext({ cert: pem, key: pem });
   } catch (error) {

@@ -54,9 +54,8 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
   return {
     async state(): Promise<SettingsState> {
       const isRestarting = applier.isBusy(); // Read this first: the record is written before the applier becomes idle.
-      const last = await loadState(ledger, settingsDecider, settingsStream(settings.node)).catch(
-        throwRefusal,
-      );
+      const stream = settingsStream(settings.node);
+      const last = await loadState(ledger, settingsDecider, stream).catch(throwRefusal);
       return {
         node: settings.node,
         file: settingsFileOf(settings),

@@ -54,17 +54,13 @@ async function checkDomain(deps: CheckDeps, domain: string, hostname: string): P
 /** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
 function checkPort({ receive, web }: Settings, host: string, port: number): Promise<Finding> {
   const name = serverName({ host, port });
-  const isOurs = [...receive.listeners, web.crl].some((internalServer) => internalServer?.port === port);
+  const isOurs = [...receive.listeners, web.crl].some((listener) => listener?.port === port);
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', ({ code = '' }: NodeJS.ErrnoException) => {
       if (code === 'EADDRINUSE') resolve(createFinding(isOurs ? 'port-free' : 'port-taken', name));
-      else
-        resolve(
-          code === 'EACCES'
-            ? createFinding('port-denied', name)
-            : createFinding('address-foreign', host, code),
-        );
+      else if (code === 'EACCES') resolve(createFinding('port-denied', name));
+      else resolve(createFinding('address-foreign', host, code));
     });
     server.listen(port, host, () => server.close(() => resolve(createFinding('port-free', name))));
   });

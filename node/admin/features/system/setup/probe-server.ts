@@ -21,14 +21,8 @@ export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${br
 
 async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<ProbeSession> {
   const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
-  const spec = {
-    key: host,
-    target: { kind: 'host', host },
-    port,
-    tls,
-    user: null,
-    passwordFile: null,
-  } as const;
+  const target = { kind: 'host', host } as const;
+  const spec = { key: host, target, port, tls, user: null, passwordFile: null };
   return openProbeSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 
@@ -58,12 +52,12 @@ async function tlsOf(server: Server, options: ProbeOptions): Promise<Finding[]> 
   const unverified = await tryConnect(server, 'verified', options);
   if (unverified === null) return [createFinding('tls-verified', name)];
   const unusable = await tryConnect(server, 'mandatory', options);
-  const findings =
+  const finding =
     unusable === null
       ? createFinding('tls-unverified', name, causeOf(unverified))
       : createFinding('tls-none', name, causeOf(unusable));
   const isEnough = server.tls !== 'verified' && (server.tls !== 'mandatory' || unusable === null);
-  return isEnough ? [findings] : [findings, createFinding('tls-too-weak', name)];
+  return isEnough ? [finding] : [finding, createFinding('tls-too-weak', name)];
 }
 
 async function checkRecipients(

@@ -83,9 +83,8 @@ async function applyLogChanges(
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
-    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, withNewRequestId(by)).catch(
-      throwRefusal,
-    );
+    const ca = caSettingsOf(draft.settings);
+    await replaceRoot(deps, ca, fingerprints, withNewRequestId(by)).catch(throwRefusal);
     await awaitReadModels(deps);
   }
   for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, withNewRequestId(by));
@@ -194,10 +193,8 @@ interface Listener {
 function internalListener({ receive, hostname }: Settings): Listener | null {
   const listener = receive.listeners.find(({ zone }) => zone === 'inside');
   if (!listener) return null;
-  return {
-    host: ['0.0.0.0', '::'].includes(listener.address) ? hostname : listener.address,
-    port: listener.port,
-  };
+  const host = ['0.0.0.0', '::'].includes(listener.address) ? hostname : listener.address;
+  return { host, port: listener.port };
 }
 
 /** Generates the commands that make the internal mail server send all outgoing mail to the gateway. */

@@ -156,10 +156,8 @@ function upgradeService(
 
   async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
-    const currentGateway = state === 'running' ? currentGatewayOf(upgrade) : null;
-    const detail = currentGateway
-      ? ((await waitReasonOf(currentGateway.node)) ?? 'it is not responding')
-      : cause;
+    const current = state === 'running' ? currentGatewayOf(upgrade) : null;
+    const detail = current ? ((await waitReasonOf(current.node)) ?? 'it is not responding') : cause;
     const gateways = upgrade.gateways.map(({ name }) => name);
     const byHand = way?.byHand ?? false;
     return { version, state, actor, reason, begunAtMs, changedAtMs, gateways, done, step, byHand, detail };
@@ -211,11 +209,8 @@ function upgradeService(
       await record(deps, { type: 'CallOffUpgrade' }, by);
       // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
-      if (departure)
-        await cancelUpgradeDeparture(deps, departure.node, {
-          ...by,
-          requestId: `${by.requestId}/stay`,
-        }).catch(throwRefusal);
+      const stepActor = { ...by, requestId: `${by.requestId}/stay` };
+      if (departure) await cancelUpgradeDeparture(deps, departure.node, stepActor).catch(throwRefusal);
     },
   };
 }

@@ -67,13 +67,11 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
   const checked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
   for (const [address, { own: entries, shared }] of entriesByPerson(sources)) {
-    for (const { name, entry } of shared)
-      if (
-        certificatesIn(models, [entry], []).some(
-          (found) => found === null || isClientCertificate(models, found),
-        )
-      )
+    for (const { name, entry } of shared) {
+      const listed = certificatesIn(models, [entry], []);
+      if (listed.some((found) => found === null || isClientCertificate(models, found)))
         passedOver.push({ address: name, why: 'shared-address' });
+    }
     const usable: CertificateFacts[] = [];
     for (const found of certificatesIn(models, entries, checked?.get(address) ?? [])) {
       if (found === null) passedOver.push({ address, why: 'unreadable' });
@@ -86,11 +84,8 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
     const accepted = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
     for (const facts of accepted)
       if (!models.certificates.get(facts.sha256)) unknown.set(facts.sha256, facts);
-    if (accepted.length > 0)
-      after.set(
-        address,
-        accepted.map(({ sha256 }) => sha256),
-      );
+    const fingerprints = accepted.map(({ sha256 }) => sha256);
+    if (fingerprints.length > 0) after.set(address, fingerprints);
   }
   const changes = [...new Set([...after.keys(), ...before.keys()])]
     .map((address) => ({ address, certificates: after.get(address) ?? [] }))
@@ -125,11 +120,8 @@ function entriesByPerson(sources: CertificateSources): Map<string, PersonEntries
   const isInternal = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
   for (const [address, person] of people) {
     const enabledEntries = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
-    if (
-      !enabledEntries.some(({ dn }) => withCertificates.has(dn)) ||
-      ![address, ...person.also].some(isInternal)
-    )
-      continue;
+    if (!enabledEntries.some(({ dn }) => withCertificates.has(dn))) continue;
+    if (![address, ...person.also].some(isInternal)) continue;
     const eligible = withAllAddresses(enabledEntries);
     const shared = enabledEntries.flatMap((item) => {
       const entry = withCertificates.get(item.dn);

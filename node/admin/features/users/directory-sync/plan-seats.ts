@@ -49,7 +49,7 @@ export interface SeatSources {
 export function planSeats(sources: SeatSources): SeatsPlan {
   const { models, settings } = sources;
   const directory = directoryKey(settings.name);
-  const { wanted: eligible, strangers } = eligibleUsers(sources);
+  const { eligible, strangers } = eligibleUsers(sources);
   const addresses = new Set([...eligible.values()].map(({ address }) => addressKey(address)));
   const currentSeat = new Map<string, EnrolledPerson>();
   for (const person of models.people.people())
@@ -73,7 +73,7 @@ export function planSeats(sources: SeatSources): SeatsPlan {
 }
 
 function eligibleUsers({ models, people, accounts, atMs, isChosen }: SeatSources): {
-  wanted: ReadonlyMap<string, EligibleUser>;
+  eligible: ReadonlyMap<string, EligibleUser>;
   strangers: number;
 } {
   const byAddress = new Map<string, EligibleUser & { readonly isMain: boolean }>();
@@ -97,7 +97,7 @@ function eligibleUsers({ models, people, accounts, atMs, isChosen }: SeatSources
     if (!other || (isPrimary && !other.isMain) || (isPrimary === other.isMain && holder))
       byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain: isPrimary });
   }
-  return { wanted: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
+  return { eligible: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
 }
 
 /** Returns null if nothing needs to change. */

@@ -116,11 +116,8 @@ async function readFrom(
 ): Promise<ReadResult> {
   const bindResult = await checkBind(ports, request);
   if (bindResult.kind !== 'ok') return bindResult;
-  const people = await searchServer(
-    ports.fetch,
-    { ...request, what: 'people', filter: peopleFilter },
-    ACCOUNT_ATTRIBUTES,
-  );
+  const peopleRequest = { ...request, what: 'people', filter: peopleFilter } as const;
+  const people = await searchServer(ports.fetch, peopleRequest, ACCOUNT_ATTRIBUTES);
   if (people.kind !== 'ok') return people;
   if (people.entries.length === 0) return { kind: 'failed', detail: 'no entries match' };
   const groups = await searchGroups(ports, request, groupsFilter, people.entries);

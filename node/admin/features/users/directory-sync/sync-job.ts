@@ -76,10 +76,10 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
       const schedule = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
       // A manual sync found it unreachable. Retry early, so that the warning does not linger after it recovers.
       const shouldRecheck = directory.condition.kind === 'silent' && schedule.failures === 0;
-      if (
-        nowMs() < (shouldRecheck ? Math.min(schedule.dueMs, schedule.answeredMs + MINUTE_MS) : schedule.dueMs)
-      )
-        continue;
+      const dueMs = shouldRecheck
+        ? Math.min(schedule.dueMs, schedule.answeredMs + MINUTE_MS)
+        : schedule.dueMs;
+      if (nowMs() < dueMs) continue;
       schedules.set(name, { ...schedule, dueMs: nowMs() + MINUTE_MS }); // Delays the retry if recording fails.
       schedules.set(name, await read(directory, schedule));
     }

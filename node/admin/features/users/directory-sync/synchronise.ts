@@ -87,10 +87,8 @@ export async function synchronise(
   for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
   await recordHolders(true);
   if (seats) await recordSeats(deps, directory, seats.changes, by).catch(throwRefusal);
-  return {
-    kind: 'done',
-    preview: { ...preview, published: publishing && (await publish(deps, publishing, by)) },
-  };
+  const published = publishing && (await publish(deps, publishing, by));
+  return { kind: 'done', preview: { ...preview, published } };
 }
 
 const PART_ENTRIES = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.
@@ -193,10 +191,8 @@ async function recordClientCertificates(
     changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
   );
   await recordInBatches(deps, batches, metaFor('holders'), (holders, changeMeta, first) => {
-    const decision = clientCertificatesDecider.decide(
-      { type: 'RecordClientCertificates', holders, at },
-      null,
-    );
+    const command = { type: 'RecordClientCertificates', holders, at } as const;
+    const decision = clientCertificatesDecider.decide(command, null);
     if (decision.kind === 'refused' || directories.named(directory) === null) return [];
     const stream = clientCertificatesStream(directory);
     return decision.events.map((event, n) =>

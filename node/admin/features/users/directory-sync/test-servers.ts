@@ -61,11 +61,8 @@ async function testServer(
   const bindResult = await checkBind(ports, request);
   if (bindResult.kind !== 'ok') return failure(findingOf(bindResult), bindResult.detail);
   const limited = { ...request, entriesMax: SAMPLE_SIZE };
-  const people = await searchServer(
-    ports.fetch,
-    { ...limited, what: 'people', filter: peopleFilter },
-    STATE_ATTRIBUTES,
-  );
+  const peopleRequest = { ...limited, what: 'people', filter: peopleFilter } as const;
+  const people = await searchServer(ports.fetch, peopleRequest, STATE_ATTRIBUTES);
   // The bind has succeeded, so invalidDNSyntax (34) refers to the base DN.
   if (people.kind !== 'ok') return failure(people.code === '34' ? 'base' : findingOf(people), people.detail);
   if (people.entries.length === 0) return failure('nobody', '');
@@ -73,11 +70,8 @@ async function testServer(
   if (groups.kind !== 'ok') return failure(findingOf(groups), groups.detail);
   // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
   // misses them.
-  const referrals = await searchServer(ports.fetch, {
-    ...limited,
-    what: 'groups',
-    filter: '(objectClass=referral)',
-  });
+  const referralRequest = { ...limited, what: 'groups', filter: '(objectClass=referral)' } as const;
+  const referrals = await searchServer(ports.fetch, referralRequest);
   if (referrals.kind !== 'ok') return failure(findingOf(referrals), referrals.detail);
   return {
     ...{ server, finding: 'well', detail: '' },

@@ -47,7 +47,6 @@ export const normaliseHeader = (title: string): string =>
     .replace(/;range=.*$/, '')
     .replace(/[\s._-]+/g, '');
 
-/** Whether this is the header of the DN column. */
 export const isDnHeader = (title: string): boolean =>
   /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { ENCODINGS } from './file-text.ts';
+import { ENCODINGS } from './read-list.ts';
 
 const FILE_BASE64_MAX = 14 * 1024 * 1024; // About 200 MB of text when compressed.
 const VALUES_MAX = 500; // Suggested while typing.

@@ -1,13 +1,16 @@
 /** Reads the user directory and seat count from the read models, and changes them through their deciders. */
 
 import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
+import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
+import type { GroupPath } from '#domain/users/nested-groups.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { DirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import type { DirectoryCache, DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type {
   CertificatesRequest,
   ImportedListRow,
@@ -16,7 +19,6 @@ import type {
 } from './directory-types.ts';
 import { planImport } from './plan-import.ts';
 import { type ReadFile, readServer, type ServerRequest } from './read-server.ts';
-import { type PersonView, userView } from './user-view.ts';
 import { previewCertificates, writeCertificates } from './write-certificates.ts';
 
 const endsRules = (rules: readonly string[]): AdminRefusal =>
@@ -96,5 +98,54 @@ export function directoryService(
     async limitSeats({ limit }: { limit: number | null }, by: Actor) {
       await perform(deps, seatsDecider, SEATS_STREAM, { type: 'ChooseSeatLimit', limit }, by);
     },
+  };
+}
+
+/** An imported list, or a directory that was just queried. */
+export interface PersonSource {
+  readonly kind: 'list' | 'directory';
+  readonly name: string;
+  /** When the list last changed or the directory responded; null if it has not. */
+  readonly atMs: number | null;
+  readonly attributes: PersonFacts['attributes'];
+  /** For a list, only the user's direct groups. */
+  readonly groups: readonly string[];
+  /** Why the directory is not responding; empty if it is, and for a list. */
+  readonly silence: string;
+}
+
+export interface PersonView extends PersonFacts {
+  /** How the user belongs to each group. `through` is also null for a membership reported by a directory. */
+  readonly ways: readonly GroupPath[];
+  readonly sources: readonly PersonSource[];
+  /** The published rules' conditions on groups and attributes. */
+  readonly rules: readonly UserCondition[];
+}
+
+/**
+ * What the rules see of a user: each attribute and group, its source and age, and the rules that use it. `addresses`
+ * are all addresses that resolve to the user.
+ */
+export function userView(
+  { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
+  addresses: readonly string[],
+  facts: PersonFacts,
+  lookups: readonly DirectoryFacts[],
+): PersonView {
+  const groupPaths = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
+  const sources: PersonSource[] = [
+    ...directory.listsWith(addresses).map(({ list, person }) => {
+      return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
+    }),
+    ...lookups.map(({ directory: name, person, atMs, silence }) => {
+      const { attributes, groups } = person;
+      return { kind: 'directory' as const, name, atMs, attributes, groups, silence };
+    }),
+  ];
+  return {
+    ...facts,
+    ways: facts.groups.map((name) => groupPaths.get(name) ?? { name, through: null }),
+    sources,
+    rules: [...policy.allInForce()].flatMap(({ book }) => userConditions(book, facts)),
   };
 }

@@ -33,10 +33,7 @@ export const EXPORTED_ATTRIBUTES: Readonly<Record<EntryKind, readonly string[]>>
 };
 
 /** The equivalent column headers. */
-const HEADER_ALIASES: Readonly<Record<string, string>> = {
-  uniquemember: 'member',
-  memberuid: 'member',
-};
+const HEADER_ALIASES: Readonly<Record<string, string>> = { uniquemember: 'member', memberuid: 'member' };
 
 const VALUE_BYTES_MAX = 1500; // No department or group name is longer.
 
@@ -53,7 +50,7 @@ export function tableOf(
     for (const [title, value] of values) {
       const column = columnIndexes.get(title) ?? columnIndexes.size;
       columnIndexes.set(title, column);
-      const text = Buffer.from(value).toString('utf8');
+      const text = textOf(value);
       cells[column] = cells[column] ? `${cells[column]}\n${text}` : text;
     }
     return cells;

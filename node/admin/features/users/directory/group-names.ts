@@ -17,10 +17,7 @@ export function groupNames() {
         const known = fullNames.get(key);
         if (known === undefined) fullNames.set(key, entryKey(fullName));
         else if (known !== entryKey(fullName) && known !== '') {
-          problems.push({
-            line,
-            message: `several groups are named ${name}; they are treated as one`,
-          });
+          problems.push({ line, message: `several groups are named ${name}; they are treated as one` });
           fullNames.set(key, ''); // Reported once.
         }
         return name;

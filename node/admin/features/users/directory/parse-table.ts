@@ -37,11 +37,7 @@ export function parseTable(input: readonly TableRow[], extraColumns: readonly st
   const rows = input.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
   const extraHeaders = new Set(extraColumns.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>
-    cells.map((title, index) => ({
-      title: title.trim(),
-      role: columnRoleOf(title, extraHeaders),
-      index,
-    }));
+    cells.map((title, index) => ({ title: title.trim(), role: columnRoleOf(title, extraHeaders), index }));
   const headerIndex = rows
     .slice(0, HEADER_SEARCH_ROWS)
     .findIndex(({ cells }) => isHeaderRow(columnsOf(cells)));

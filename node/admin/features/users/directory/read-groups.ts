@@ -95,15 +95,12 @@ function indexGroups(groupRows: readonly GroupRow[]): ListGroups {
     for (const address of addresses) listGroups.byName.set(address, group);
     for (const { title, text } of row.cells('known-as'))
       if (!isDnHeader(title)) listGroups.byName.set(entryKey(text), group);
-    for (const parent of row
-      .cells('member-of')
-      .flatMap(({ text }) => namesIn(text).filter(isDistinguishedName)))
+    const parents = row.cells('member-of').flatMap(({ text }) => namesIn(text).filter(isDistinguishedName));
+    for (const parent of parents)
       if (!listGroups.byDn.has(distinguishedKey(parent)))
         listGroups.byDn.set(distinguishedKey(parent), commonName(parent));
-    const dnCells = [
-      ...row.cells('group'),
-      ...row.cells('known-as').filter(({ title }) => isDnHeader(title)),
-    ];
+    const dnAliases = row.cells('known-as').filter(({ title }) => isDnHeader(title));
+    const dnCells = [...row.cells('group'), ...dnAliases];
     for (const dn of dnCells.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
       listGroups.byDn.set(distinguishedKey(dn), group);
       listGroups.withDn.add(entryKey(group));

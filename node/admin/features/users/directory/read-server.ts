@@ -67,12 +67,9 @@ export async function readServer(
   return { file: fileOf(result.entries, what, columns, known), notAsked: result.notAsked ?? [] };
 }
 
-export const serverOf = ({
-  server,
-  startTls,
-  authority,
-  user,
-}: Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user'>): DirectoryServer => ({
+type ServerConnection = Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user'>;
+
+export const serverOf = ({ server, startTls, authority, user }: ServerConnection): DirectoryServer => ({
   server: server.replace(/\/$/, ''),
   startTls,
   ...(authority !== null && { trust: authority }),
@@ -96,22 +93,18 @@ export async function searchServer(
     ...[...EXPORTED_ATTRIBUTES[what], ...INTERNAL_ATTRIBUTES[what], ...extraAttributes],
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
+  const inPages = entriesMax === undefined;
   const result = await fetch.searchDirectory({
     ...common,
     base,
     scope: 'sub',
     filter: request.filter || FILTERS[hasLogins ? 'logins' : what],
     attributes: [...new Set(attributes)],
-    inPages: entriesMax === undefined,
+    inPages,
   });
   if (result.kind !== 'ok' || what === 'groups') return result;
   const people = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
-  const groups = {
-    ...common,
-    base: domainDnOf(base),
-    scope: 'sub',
-    inPages: entriesMax === undefined,
-  } as const;
+  const groups = { ...common, base: domainDnOf(base), scope: 'sub', inPages } as const;
   const read = await withPrimaryGroups(people, (filter, requestedAttributes) =>
     fetch.searchDirectory({ ...groups, filter, attributes: requestedAttributes }),
   );

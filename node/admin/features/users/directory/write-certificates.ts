@@ -52,13 +52,8 @@ export async function writePlanned(
       .filter(({ change }) => !rejected.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
     const command = { type: 'RecordWrittenCertificates', server: request.server, entries } as const;
-    await perform(
-      deps,
-      directoryCertificatesDecider,
-      DIRECTORY_CERTIFICATES_STREAM,
-      command,
-      metaForStep(by, at),
-    );
+    const meta = metaForStep(by, at);
+    await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, meta);
   }
   return publishingPreview(plan, refused);
 }

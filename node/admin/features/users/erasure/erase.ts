@@ -62,24 +62,14 @@ export async function executeErasure(
     const { goes, remains } = await findPersonalData(deps, address);
     const roundActor = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
     const found = { address, goes, remains: [...remains, ...(known ?? [])], at: roundActor.atMs };
-    const recorded = await perform(
-      deps,
-      erasureDecider,
-      stream,
-      { type: 'BeginErasure', ...found },
-      roundActor,
-    );
+    const begin = { type: 'BeginErasure', ...found } as const;
+    const recorded = await perform(deps, erasureDecider, stream, begin, roundActor);
     if (recorded === null) return;
     if (round > 0 && countsOf(goes).length === 0) {
       await closePdfMailboxes(deps, address, recorded.goes);
       const statement = statementOf(countsOf(recorded.goes), recorded.remains);
-      await perform(
-        deps,
-        erasureDecider,
-        stream,
-        { type: 'EndErasure', statement, at: roundActor.atMs },
-        roundActor,
-      );
+      const end = { type: 'EndErasure', statement, at: roundActor.atMs } as const;
+      await perform(deps, erasureDecider, stream, end, roundActor);
       return;
     }
     // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
@@ -116,12 +106,8 @@ function steps(deps: EraseDeps, address: string, recorded: Erasable): Record<Era
     deputy: (absent, by) => run(deputyDecider, deputyStream(absent), { type: 'DismissDeputy', at }, by),
     assignment(id, by) {
       const [key, target] = splitId(id);
-      return run(
-        keyAssignmentDecider,
-        keyAssignmentStream(target),
-        { type: 'UnassignKey', target, key, at },
-        by,
-      );
+      const command = { type: 'UnassignKey', target, key, at } as const;
+      return run(keyAssignmentDecider, keyAssignmentStream(target), command, by);
     },
     async 'own-certificate'(id, by) {
       // External senders must stop encrypting to a key that no longer exists.
@@ -136,13 +122,10 @@ function steps(deps: EraseDeps, address: string, recorded: Erasable): Record<Era
     profile: (_, by) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, by),
     'pdf-password': (id, by) =>
       run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, by),
-    mailbox: (_, by) =>
-      run(
-        webmailAccountDecider,
-        webmailAccountStream(address),
-        { type: 'EraseWebmailAccount', publicKey: unusableKey(), at },
-        by,
-      ),
+    mailbox(_, by) {
+      const command = { type: 'EraseWebmailAccount', publicKey: unusableKey(), at } as const;
+      return run(webmailAccountDecider, webmailAccountStream(address), command, by);
+    },
     async 'list-row'(list, by) {
       const { kind = null, size = 0, version = 0 } = models.directory.list(list)?.state ?? {};
       if (kind === null) return;
@@ -180,10 +163,8 @@ async function closePdfMailboxes(deps: EraseDeps, address: string, goes: Erasabl
   const servers = deps.models.webmail.servers().map(({ name }) => name);
   if (servers.length === 0) return;
   for (const [version, sender] of (goes['pdf-password'] ?? []).map(splitId)) {
-    const mailbox = await deps.keys.pdfMailboxName({
-      stream: pdfPairStream(sender, address),
-      version: Number(version),
-    });
+    const stream = pdfPairStream(sender, address);
+    const mailbox = await deps.keys.pdfMailboxName({ stream, version: Number(version) });
     // `series` is the password version, and `lock` the private key encrypted with that password.
     const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
     const record = { v: 1, mailbox, publicKey: unusableKey(), language: 'en', ...closed } as const;

@@ -66,9 +66,8 @@ export function erasureService(deps: ErasureDeps) {
       request: { address: string; confirm: string; despiteWaiting: boolean },
       by: Actor,
     ): Promise<ErasureRow> {
-      const { address, isPossible, waiting, remains } = await previewOf(deps, request.address).catch(
-        throwRefusal,
-      );
+      const preview = await previewOf(deps, request.address).catch(throwRefusal);
+      const { address, isPossible, waiting, remains } = preview;
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
       if (!isPossible) throw new AdminRefusal('unknown', 'There is no erasable data for this address.');
@@ -114,10 +113,8 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
     pendingMailOf(deps, address),
   ]);
   const { directory } = deps.models;
-  const { present: currentAddresses, former: formerAddresses } = directory.addressesOfAccount(address);
-  const others = new Set(
-    [...directory.addressesOf(address), ...currentAddresses, ...formerAddresses].map(addressKey),
-  );
+  const { present, former } = directory.addressesOfAccount(address);
+  const others = new Set([...directory.addressesOf(address), ...present, ...former].map(addressKey));
   others.delete(address);
   const mayHavePendingMail = waiting.mails + waiting.silent.length > 0;
   return {

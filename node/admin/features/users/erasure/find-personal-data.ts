@@ -176,10 +176,8 @@ async function findRetainedData(
   addCounted('decisions', isCluster ? RETENTION_DAYS_MAX : settings.protect.decisionsKeptDays);
   addRemaining('memory', hasSecrets);
   addRemaining('cluster', isCluster && hasSecrets);
-  addRemaining(
-    'webmail-servers',
-    goes.mailbox !== undefined || (models.webmail.hasServers() && 'pdf-password' in goes),
-  );
+  const mayHavePdfCopies = models.webmail.hasServers() && 'pdf-password' in goes;
+  addRemaining('webmail-servers', goes.mailbox !== undefined || mayHavePdfCopies);
   addRemaining('mailbox-lock', goes.mailbox !== undefined);
   const hsmKeys = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
   const hsmLocations = hsmKeys.flatMap(({ facts }) => {

@@ -105,13 +105,9 @@ export type UsersService = ReturnType<typeof usersService>;
 
 export function usersService(deps: ServiceDeps) {
   const { models } = deps;
-  const changeDomain = async (
-    domain: string,
-    command: Undated<MailDomainCommand>,
-    by: Actor,
-  ): Promise<void> => {
+  async function changeDomain(domain: string, command: Undated<MailDomainCommand>, by: Actor): Promise<void> {
     await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
-  };
+  }
   return {
     async list(request: PageRequest): Promise<Page<PersonRow>> {
       const rows = [...models.people.people()]
@@ -137,13 +133,8 @@ export function usersService(deps: ServiceDeps) {
       const person = await perform(deps, personDecider, stream, command, by);
       // From now on, the seat is managed by operators rather than a directory.
       if (person.status === 'enrolled' && person.link) {
-        await perform(
-          deps,
-          personDecider,
-          stream,
-          { type: 'LinkPerson', link: null },
-          metaForStep(by, 'link'),
-        );
+        const unlink = { type: 'LinkPerson', link: null } as const;
+        await perform(deps, personDecider, stream, unlink, metaForStep(by, 'link'));
       }
     },
     /** Enrols everyone in a CSV or LDIF file. A rejected row does not stop the others. */
@@ -173,13 +164,10 @@ export function usersService(deps: ServiceDeps) {
       by: Actor,
     ) {
       const canonical = domainOf(domain);
-      const organisationName = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
+      const owner = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
       const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-      await changeDomain(
-        domain,
-        { type: 'AddMailDomain', domain: canonical, settings, organisation: organisationName },
-        by,
-      );
+      const command = { type: 'AddMailDomain', domain: canonical, settings, organisation: owner } as const;
+      await changeDomain(domain, command, by);
     },
     async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
       const canonical = domainOf(domain);

@@ -6,8 +6,8 @@ import { organisationsService } from '#node/admin/features/access/organisations/
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { FoldCache, type FoldTask } from '#node/admin/features/audit/log/fold-cache.ts';
 import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
+import type { PastView } from '#node/admin/features/audit/log/past-service.ts';
 import { pastService } from '#node/admin/features/audit/log/past-service.ts';
-import type { PastView } from '#node/admin/features/audit/log/past-types.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';

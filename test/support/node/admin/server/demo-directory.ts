@@ -2,8 +2,8 @@
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import { userView } from '#node/admin/features/users/directory/directory-service.ts';
 import { planImport } from '#node/admin/features/users/directory/plan-import.ts';
-import { userView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
