@@ -225,7 +225,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(renew);
     await gateway.restart(EVERYTHING); // The restored settings name other files.
     run(renew);
-    await gateway.says('sealgate status || true', /web\.tlsCertificate: .*page\.pem cannot be read/);
+    await gateway.says('sealgate status || true', /web\.tlsCertificate\. .*page\.pem cannot be read/);
     await gateway.restart();
     assert.doesNotMatch(run('sealgate status || true'), /cannot be read/);
     const shown = run('openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | openssl x509');
