@@ -1,4 +1,7 @@
-/** Computes the LevelDB batch for one change: its events with their index entries, its side entries and the new log state. */
+/**
+ * Computes the LevelDB batch for one change: its events with their index entries, the new log state, and its side entries
+ * (secrets and checkpoints, which are stored outside the hash chain).
+ */
 import type { SealedEvent } from './event-group.ts';
 import type { WriteOperation } from './level-database.ts';
 import { eventKey, HEAD_KEY, idKey, positionValue, streamKey } from './level-keys.ts';

@@ -255,6 +255,8 @@ export const commands: Commands = {
 
   'cloud rotate-secret': command({
     summary: 'Generate a new secret; the old one stays valid until dropped',
+    details:
+      'The proof secret shows that a message comes from your Google tenant. The outgoing and incoming secrets mark messages that the gateway has already processed.',
     args: secretArgs,
     options: { reason },
     run: mutate(

@@ -63,7 +63,7 @@ export const membershipCommands: Commands = {
 
   'cluster remove': command({
     summary: 'Drain a member and remove it permanently',
-    details: `The cluster key is replaced. ${MEMBER_DETAILS}`,
+    details: `The cluster key, which encrypts the secrets in the event log, is replaced. ${MEMBER_DETAILS}`,
     args: { member },
     options: removeOptions,
     run: (context, { member, ...options }) => removeMember(context, member, options),

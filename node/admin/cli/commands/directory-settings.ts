@@ -36,7 +36,7 @@ export const directoryOptions = {
   list: option('NAME', 'Name of the user list'),
   groupList: option('NAME', 'Name of the group list'),
   every: option(digits, 'Synchronisation interval in minutes'),
-  seats: option('GROUP,…|everybody|none', 'Users who get a seat'),
+  seats: option('GROUP,…|everybody|none', 'Users who get a seat: the gateway signs and decrypts for them'),
   takeOver: flag('Also manage the seats of users who were added in other ways'),
   noTakeOver: flag('Manage only the seats that this directory has given'),
   certificates: option(yesNo, "Import the certificates of users' mail clients"),

@@ -106,7 +106,7 @@ export const commands: Commands = {
   }),
 
   'hsm trust': command({
-    summary: 'Let this token share its sealing keys with the token that has this key',
+    summary: 'Let this token share the cluster key with the token that has this key',
     details: NEEDS_OFFICER,
     args: { source: arg('FILE|KEY') },
     async run({ settings, print }, { source }) {

@@ -101,6 +101,7 @@ export const commands: Commands = {
 
   'users seats': command({
     summary: 'Show how many users have a seat',
+    details: 'A user has a seat if the gateway signs or decrypts for them.',
     options: {
       limit: option(orNull(integer(1)), 'Warn when there are more'),
       reason: reasonRequired('with --limit'),
