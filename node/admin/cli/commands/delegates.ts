@@ -1,4 +1,5 @@
 /** `sealgate delegates`: who receives the mail of an absent user, and for how long. */
+import { isDate } from '#domain/policy/local-time.ts';
 import { arg, type Commands, command, flag, option, reason, required, UsageError } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime } from '../core/output.ts';
@@ -12,7 +13,7 @@ function parseDay(text: string, label: string, days: number): number {
     throw new UsageError(`${label} must be a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`);
   const date =
     year === undefined ? new Date(text) : new Date(Number(year), Number(month) - 1, Number(day) + days);
-  if (Number.isNaN(date.getTime()) || (year !== undefined && days === 0 && date.getDate() !== Number(day)))
+  if (Number.isNaN(date.getTime()) || !isDate(text.slice(0, 10)))
     throw new UsageError(`${label}: there is no such time`);
   return date.getTime();
 }

@@ -15,7 +15,7 @@ export const commands: Commands = {
       domain: (r) => r.domain,
       users: (r) => r.people,
       language: (r) => r.language,
-      recipients: (r) => r.recipientCheck,
+      recipients: (r) => (r.recipientCheck === 'people' ? 'users' : r.recipientCheck),
       keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),
       since: (r) => formatTime(r.sinceMs),
     }),

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import type { EvaluatedRule } from '#domain/policy/explain.ts';
+import { isDate } from '#domain/policy/local-time.ts';
 import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
@@ -18,7 +19,8 @@ export const organisation = option('NAME', "Use this organisation's rules instea
 /** The time zone is mandatory: without one, the time would differ from machine to machine. */
 const zonedTime = valueType('TIME', (text, label) => {
   const atMs = /(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(atMs)) throw new UsageError(`${label} must look like 2026-12-24T18:00:00+01:00`);
+  if (Number.isNaN(atMs) || !isDate(text.slice(0, 10)))
+    throw new UsageError(`${label} must look like 2026-12-24T18:00:00+01:00`);
   return atMs;
 });
 

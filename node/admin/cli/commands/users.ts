@@ -1,5 +1,7 @@
 /** `sealgate users`: internal users, their seats, and erasure. A seat is a user who signs or decrypts with the gateway. */
+
 import { CONSEQUENCES, erasedLine, remainsLine } from '#domain/users/erasure/statement.ts';
+import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import {
   arg,
@@ -24,7 +26,7 @@ import {
   singleLines,
   writePrivate,
 } from '../core/output.ts';
-import { fetchPages, listOptions, printPage } from '../core/paging.ts';
+import { fetchPages, listOptions, PAGE_ROWS_MAX, printPage } from '../core/paging.ts';
 import { base64File, integer, orNull, out } from '../core/values.ts';
 import { importCommands } from './users-import.ts';
 
@@ -65,8 +67,14 @@ export const commands: Commands = {
     args: { address },
     options: { name: required('NAME', 'Full name'), reason: optionalReason },
     async run({ api, print }, input) {
+      const search = input.address.trim().toLowerCase();
+      const matches = await api.people.list.query({ search, pageRows: PAGE_ROWS_MAX }).catch(nullIfFailed);
+      const existing = matches?.rows.find((row) => row.address === search);
       await api.people.enroll.mutate(input);
-      print({ address: input.address }, 'added');
+      print(
+        { address: input.address },
+        existing ? `already a user, with the name "${existing.name}"` : 'added',
+      );
     },
   }),
 
@@ -173,7 +181,8 @@ const formatUser = ({ attributes, groups, ways: memberships, sources, rules, unk
   memberships.map(({ name, through }) => through !== null && `  ${name}: through ${through}`),
   unknown
     ? `incomplete: no response from the directory ${unknown.directory}`
-    : Object.keys(attributes).length + groups.length === 0 && 'in no imported list',
+    : Object.keys(attributes).length + groups.length === 0 &&
+      'no attributes or groups: the address is in no imported list',
   sources.map(formatSource),
   rules.map(
     ({ rule, condition, answer }) => `rule ${rule}: ${describeCondition(condition)}: ${MATCHES[answer]}`,

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { isDate } from '#domain/policy/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -42,11 +43,17 @@ export function renamed<Value>(
   names: Readonly<Record<string, string>>,
 ): ValueType<Value> {
   const nameOf = (value: string): string => names[value] ?? value;
+  const choices = type.choices?.map(nameOf);
   return {
     placeholder: type.placeholder.split('|').map(nameOf).join('|'),
-    choices: type.choices?.map(nameOf),
-    parse: (text, label) =>
-      type.parse(Object.keys(names).find((value) => names[value] === text) ?? text, label),
+    choices,
+    parse(text, label) {
+      try {
+        return type.parse(Object.keys(names).find((value) => names[value] === text) ?? text, label);
+      } catch (error) {
+        throw choices ? new UsageError(`${label} must be one of ${choices.join(', ')}`) : error;
+      }
+    },
   };
 }
 
@@ -139,9 +146,9 @@ const UNIT_MS: Readonly<Record<string, number>> = { m: MINUTE_MS, h: HOUR_MS, d:
 
 /** `2026-11-23` or `2026-11-23T20:00:00Z`; null for anything else. The default time zone is UTC, as in all output. */
 export function parseTime(text: string): number | null {
-  const { day, time = '00:00', zone = 'Z' } = ISO_TIME.exec(text)?.groups ?? {};
+  const { day = '', time = '00:00', zone = 'Z' } = ISO_TIME.exec(text)?.groups ?? {};
   const atMs = Date.parse(`${day}T${time}${zone}`);
-  return Number.isNaN(atMs) ? null : atMs;
+  return Number.isNaN(atMs) || !isDate(day) ? null : atMs; // Date.parse turns 31 February into 3 March.
 }
 
 export const time = valueType('TIME', (text, label) => {

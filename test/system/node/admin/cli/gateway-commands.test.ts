@@ -95,6 +95,9 @@ describe('domains, users and administrators', () => {
   it('a user is enrolled, found and withdrawn', async () => {
     await good(run('people', 'enroll', alice, '--name', 'Alice'));
     await good(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
+    const again = await run('users', 'add', 'Zoe@example.org', '--name', 'Other');
+    assert.deepEqual([again.code, again.out.trim()], [0, 'already a user, with the name "Zoë"']);
+    assert.doesNotMatch((await run('users', 'list')).out, /Other/);
     assert.match(await good(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
     await refused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);
     await good(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
