@@ -274,13 +274,13 @@ describe('the log afterwards', () => {
     const file = fileOf('erasure.txt');
     await run('people', 'erasure-proof', alice, '--out', file);
     const text = readFileSync(file, 'utf8');
-    assert.match(text, /Reason: {2}case 7[\s\S]*private keys: 2[\s\S]*What remains:[\s\S]*Backups/);
+    assert.match(text, /Reason: {2}case 7[\s\S]*private keys: 2[\s\S]*What remains:[\s\S]*Existing backups/);
     assert.match((await run('audit', 'verify-erasure', file)).out, /^proven/);
     assert.match(
       (await run('audit', 'verify-erasure', file, '--export', fileOf('log.jsonl'))).out,
       /^proven/,
     );
-    writeFileSync(file, text.replace(/- Backups.*\n/, ''));
+    writeFileSync(file, text.replace(/- Existing backups.*\n/, ''));
     const changed = await run('audit', 'verify-erasure', file);
     assert.deepEqual(
       [changed.code, changed.out],
