@@ -175,7 +175,7 @@ const nameOf = ({ target, port }: Hop): string =>
  * An unreachable host is tried last for a while, so that not every connection waits for its timeout. `now` returns
  * epoch milliseconds.
  */
-export function dialWithFailover(dial: Dial, now: () => number): Dial {
+function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
   let roundRobinCounter = 0;
 
