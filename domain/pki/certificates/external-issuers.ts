@@ -9,7 +9,7 @@ import { ALL_DOMAINS } from './certificate-profile.ts';
 
 export const EXTERNAL_ISSUERS_STREAM = 'external-issuers';
 
-export interface ExternalIssuer {
+export interface ExternalIssuer extends ProtocolSettings, OrderPolicy {
   /** One of our mail domains, or `*` as the default. */
   readonly domain: string;
   /** RFC 7030; RFC 8555 with RFC 8823. Each protocol has a connector in node/pki/ca/connectors/. */
@@ -29,6 +29,43 @@ export interface ExternalIssuer {
   readonly identity?: TlsIdentity | undefined;
 }
 
+/** Settings that only some protocols have. Any of them requires schema 2. */
+export interface ProtocolSettings {
+  /** The CA's identifier of the product to order. */
+  readonly product?: string | undefined;
+  /** The CA's identifier of the validated organisation that certificates name. */
+  readonly organisationId?: string | undefined;
+  /** An API key or a static SCEP challenge password, as a sealed token that only the `keys` process can decrypt. */
+  readonly secret?: string | undefined;
+  /** SCEP only: the hex SHA-256 of the CA's certificate. */
+  readonly fingerprint?: string | undefined;
+  /** SCEP only: the NDES page from which `user` gets one-time challenge passwords. */
+  readonly challengeUrl?: string | undefined;
+}
+
+/** For whom and how often certificates are ordered. Any of these requires schema 2. */
+export interface OrderPolicy {
+  /** Restricts the issuer to this group's members. A domain has one issuer for each group, and one without a group. */
+  readonly group?: string | undefined;
+  /** The most orders in a calendar month. Unlimited if absent. */
+  readonly ordersPerMonth?: number | undefined;
+  /** What happens to a user's mail until the certificate arrives. The default is `internal-ca`. */
+  readonly whilePending?: 'wait' | 'internal-ca' | undefined;
+}
+
+const SCHEMA_2_FIELDS = [
+  'product',
+  'organisationId',
+  'secret',
+  'fingerprint',
+  'challengeUrl',
+  'group',
+  'ordersPerMonth',
+  'whilePending',
+] as const satisfies readonly (keyof (ProtocolSettings & OrderPolicy))[];
+
+type IssuerId = Pick<ExternalIssuer, 'domain' | 'group'>;
+
 export interface TlsIdentity {
   /** The PEM chain, leaf first. */
   readonly certificate: string;
@@ -45,11 +82,11 @@ export interface AcmeAccount {
 }
 
 export type ExternalIssuerCommand = Timed<
-  ({ type: 'SetExternalIssuer' } & ExternalIssuer) | { type: 'RemoveExternalIssuer'; domain: string }
+  ({ type: 'SetExternalIssuer' } & ExternalIssuer) | ({ type: 'RemoveExternalIssuer' } & IssuerId)
 >;
 
 export type ExternalIssuerEvent = Timed<
-  ({ type: 'ExternalIssuerSet' } & ExternalIssuer) | { type: 'ExternalIssuerRemoved'; domain: string }
+  ({ type: 'ExternalIssuerSet' } & ExternalIssuer) | ({ type: 'ExternalIssuerRemoved' } & IssuerId)
 >;
 
 export type ExternalIssuers = readonly ExternalIssuer[];
@@ -64,13 +101,15 @@ export const externalIssuersDecider: Decider<
   'unknown' | 'malformed'
 > = {
   zero: [],
-  schemas: { ExternalIssuerSet: 1, ExternalIssuerRemoved: 1 },
+  schemas: { ExternalIssuerSet: 2, ExternalIssuerRemoved: 2 },
+  schemaOf: (event) => (SCHEMA_2_FIELDS.some((field) => field in event) ? 2 : 1),
 
   decide(command, issuers) {
-    const { domain, at } = command;
-    const known = issuers.find((item) => item.domain === domain);
+    const { domain, group, at } = command;
+    const known = issuers.find((item) => isSameIssuer(item, command));
     if (command.type === 'RemoveExternalIssuer') {
-      return known ? accept({ type: 'ExternalIssuerRemoved', domain, at }) : refuse('unknown');
+      if (!known) return refuse('unknown');
+      return accept({ type: 'ExternalIssuerRemoved', domain, ...(group !== undefined && { group }), at });
     }
     const { url, trust, protocol, account } = command;
     // Requests carry the password and the user's name, so HTTPS is required.
@@ -83,12 +122,16 @@ export const externalIssuersDecider: Decider<
   },
 
   evolve(issuers, event) {
-    const others = issuers.filter(({ domain }) => domain !== event.domain);
+    const others = issuers.filter((item) => !isSameIssuer(item, event));
     return event.type === 'ExternalIssuerRemoved' ? others : [...others, issuerOf(event)];
   },
 };
 
-function issuerOf({ domain, protocol, url, user, trust, account, identity }: ExternalIssuer): ExternalIssuer {
+const isSameIssuer = (a: IssuerId, b: IssuerId): boolean => a.domain === b.domain && a.group === b.group;
+
+function issuerOf(issuer: ExternalIssuer): ExternalIssuer {
+  const { domain, protocol, url, user, trust, account, identity } = issuer;
+  const present = SCHEMA_2_FIELDS.filter((field) => issuer[field] !== undefined);
   return {
     domain,
     protocol,
@@ -97,12 +140,14 @@ function issuerOf({ domain, protocol, url, user, trust, account, identity }: Ext
     trust,
     ...(account && { account: { contact: account.contact, key: account.key } }),
     ...(identity && { identity: { certificate: identity.certificate, key: identity.key } }),
+    ...Object.fromEntries(present.map((field) => [field, issuer[field]])),
   };
 }
 
 /** The external issuer for this address, or null for our own CA. */
 export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
   const domain = domainOf(address).toLowerCase();
-  const issuerFor = (name: string) => issuers.find((item) => item.domain === name);
+  const issuerFor = (name: string) =>
+    issuers.find((item) => item.domain === name && item.group === undefined);
   return issuerFor(domain) ?? issuerFor(ALL_DOMAINS) ?? null;
 }

@@ -96,6 +96,7 @@ export async function requestFromIssuer(
   const { request, renews, resume } = pending;
   const response = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
     address,
+    commonName: person.name,
     request: fromBase64Url(request),
     renews: (await renewable(ports, renews, address)) !== null,
     resume,

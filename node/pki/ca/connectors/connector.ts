@@ -5,7 +5,9 @@
  * Shape: a CSR (PKCS#10) → certificates, a time to retry, or a reason for the failure.
  * Errors: never rejects for server or network errors; rejects if `keys` does.
  */
+import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
@@ -21,7 +23,12 @@ export interface ConnectorPorts {
 export interface EnrolmentRequest {
   /** The user's canonical address. */
   readonly address: string;
-  /** PKCS#10, DER. Identical on every retry. */
+  /** The user's display name, for products that certify a person. Absent or empty if unknown. */
+  readonly commonName?: string | undefined;
+  /** From the directory. If absent, a connector that needs them splits `commonName`. */
+  readonly givenName?: string | undefined;
+  readonly surname?: string | undefined;
+  /** PKCS#10, DER. Identical on every retry, so it also identifies the order. */
   readonly request: Uint8Array;
   /** The user already has a certificate from an external issuer with the same names as the request. */
   readonly renews: boolean;
@@ -43,12 +50,24 @@ export type IssuerResponse =
   /** No request can succeed now: no connection, a wrong password or a server error. `askAtMs` is the server's retry time. */
   | { readonly kind: 'failed'; readonly why: string; readonly askAtMs?: number };
 
+export type RevocationResponse =
+  /** Also if the certificate was already revoked. */
+  | { readonly kind: 'revoked' }
+  /** `refused` is final; `failed` is worth retrying. */
+  | Extract<IssuerResponse, { kind: 'refused' | 'failed' }>;
+
 export interface Connector {
   /** Normalises the server URL that an operator entered for `ExternalIssuer.url`. Returns null if it is invalid. */
   addressOf(input: string): string | null;
   /** The key algorithm that the CA requires, or null if it does not say. */
   wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
   ask(ports: ConnectorPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
+  /** Absent if the protocol has no revocation. Idempotent. */
+  revoke?(
+    ports: ConnectorPorts,
+    issuer: ExternalIssuer,
+    request: { readonly certificate: X509Certificate; readonly reason: RevocationReason },
+  ): Promise<RevocationResponse>;
 }
 
 // Helpers shared by the HTTP-based connectors.
