@@ -13,16 +13,17 @@ import { keepFocus } from './components/focus.ts';
 import { Toasts } from './components/toast.tsx';
 import { startLanguages } from './locale/languages.ts';
 
-await startLanguages();
-keepFocus();
-
-createRoot(document.getElementById('root') as HTMLElement).render(
-  <StrictMode>
-    <ThemeProvider>
-      <QueryClientProvider client={queryClient}>
-        <RouterProvider router={router} />
-        <Toasts />
-      </QueryClientProvider>
-    </ThemeProvider>
-  </StrictMode>,
-);
+// A top-level `await` would make the bundler emit a separate file for each lazily loaded page.
+void startLanguages().then(() => {
+  keepFocus();
+  createRoot(document.getElementById('root') as HTMLElement).render(
+    <StrictMode>
+      <ThemeProvider>
+        <QueryClientProvider client={queryClient}>
+          <RouterProvider router={router} />
+          <Toasts />
+        </QueryClientProvider>
+      </ThemeProvider>
+    </StrictMode>,
+  );
+});

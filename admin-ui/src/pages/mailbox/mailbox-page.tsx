@@ -1,5 +1,5 @@
 /** The demo mailbox. Shows messages exactly as they left the gateway, and sends sample messages. */
-import { Box, Button, Grid, Group, Stack, Text } from '@mantine/core';
+import { Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { IconInbox, IconSend } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -50,8 +50,8 @@ export function MailboxPage() {
               </EmptyState>
             </Surface>
           ) : (
-            <Grid gap="lg">
-              <Grid.Col span={{ base: 12, md: 5 }}>
+            <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+              <div>
                 <Surface title={t('mailbox.list')} aside={clearButton} flush>
                   <RowList
                     name={t('mailbox.title')}
@@ -72,9 +72,9 @@ export function MailboxPage() {
                     )}
                   />
                 </Surface>
-              </Grid.Col>
-              <Grid.Col span={{ base: 12, md: 7 }}>{id !== null && <MessageView id={id} />}</Grid.Col>
-            </Grid>
+              </div>
+              <div>{id !== null && <MessageView id={id} />}</div>
+            </SimpleGrid>
           )
         }
       </QueryResult>

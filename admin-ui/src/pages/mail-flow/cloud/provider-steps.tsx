@@ -1,6 +1,5 @@
 /** The setup steps at the provider: a certificate and a script for Exchange Online, or settings for Google Workspace. */
 import {
-  Accordion,
   Button,
   Code,
   CopyButton,
@@ -54,18 +53,14 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
         ]}
       />
       {supportRequest && (
-        <Accordion w="100%" variant="contained">
-          <Accordion.Item value="support">
-            <Accordion.Control>{t('cloud.exchange.disabled')}</Accordion.Control>
-            <Accordion.Panel>
-              <Stack gap="sm" align="flex-start">
-                <BodyText>{t('cloud.exchange.support')}</BodyText>
-                <pre className="sg-source sg-mail-source">{supportRequest}</pre>
-                <CopyTextButton text={supportRequest} />
-              </Stack>
-            </Accordion.Panel>
-          </Accordion.Item>
-        </Accordion>
+        <details className="sg-details" style={{ width: '100%' }}>
+          <summary>{t('cloud.exchange.disabled')}</summary>
+          <Stack gap="sm" align="flex-start" mt="sm">
+            <BodyText>{t('cloud.exchange.support')}</BodyText>
+            <pre className="sg-source sg-mail-source">{supportRequest}</pre>
+            <CopyTextButton text={supportRequest} />
+          </Stack>
+        </details>
       )}
     </CloudStep>
   );
