@@ -109,12 +109,14 @@ function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
   return undecrypted.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
 }
 
-function signaturePhrase({ signature, encryption, problem, onBehalf }: Verdict): SignaturePhrase | null {
+function signaturePhrase(verdict: Verdict): SignaturePhrase | null {
+  const { signature, encryption, problem, onBehalf, unconfirmed } = verdict;
   if (signature === 'none') return null;
   if (signature !== 'not-verified' && encryption === 'not-opened') return null;
   if (signature === 'valid') return 'valid';
   if (signature === 'gateway') return 'byGateway';
   if (onBehalf) return 'onBehalf';
+  if (unconfirmed) return unconfirmed;
   if (problem === 'around-encryption') return 'signedAround';
   if (problem === 'revocation-unknown') return 'unchecked';
   if (problem === 'issuer-unavailable') return 'notCheckable';
@@ -126,6 +128,7 @@ function statusLine(token: string, verdict: Verdict, spoolId: string): string {
   const parts = [`v=1; id=${asToken(spoolId)}; status=${token}`];
   parts.push(`signature=${verdict.signature}; encryption=${verdict.encryption}`);
   if (verdict.problem !== null) parts.push(`problem=${verdict.problem}`);
+  if (verdict.unconfirmed) parts.push(`unconfirmed=${verdict.unconfirmed}`);
   if (verdict.signer !== null) {
     const address = verdict.signer.addresses[0];
     if (address !== undefined) parts.push(`signer=${asToken(address)}`);
@@ -248,6 +251,8 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
     const names = { signer: signerLabel, from: from.ok ? from.address.text : '' };
     return [t('report.onBehalf', names), ...unchecked];
   }
+  // The signer is not named, because anyone could have chosen that name.
+  if (verdict.unconfirmed) return [t(`report.unconfirmed.${verdict.unconfirmed}`)];
   if (problem === 'revocation-unknown' && signer !== null)
     return [t('report.revocationUnknown', { signer: signerLabel })];
   if (problem === 'part-only' && signer !== null)

@@ -33,6 +33,15 @@ export type SignatureProblem =
   | 'malformed'
   | 'unsupported';
 
+/**
+ * Why a signature that shows no sign of tampering does not prove who sent the message. It is never valid: anyone can create a
+ * CA or a key in any name.
+ */
+export type Unconfirmed =
+  | 'issuer-unknown' // intact, and the certificate names the sender, but nobody has trusted or distrusted its CA
+  | 'key-not-verified' // OpenPGP: intact, and the key names the sender, but nobody has trusted or distrusted it
+  | 'key-unknown'; // OpenPGP: without the key, nothing can be checked
+
 export interface SignerIdentity {
   /** Distinguished name or OpenPGP user id, for display only; already cleaned of control characters. */
   readonly name: string;
@@ -85,6 +94,8 @@ export type LayerReport =
       /** `gateway`: valid, but by the gateway of the sender's domain, not by the sender. */
       readonly outcome: 'valid' | 'gateway' | 'not-verified';
       readonly problem?: SignatureProblem;
+      /** Set if missing trust is the only problem. */
+      readonly unconfirmed?: Unconfirmed;
       readonly signer: SignerIdentity | null;
       /** The only problem is that the signer matches Sender rather than From (RFC 8550 §3). */
       readonly onBehalf?: true;
@@ -116,6 +127,8 @@ export interface Verdict {
   readonly encryption: 'opened' | 'not-opened' | 'none';
   readonly signer: SignerIdentity | null;
   readonly problem: SignatureProblem | null;
+  /** See `LayerReport`. */
+  readonly unconfirmed?: Unconfirmed;
   /** See `LayerReport`. */
   readonly onBehalf?: true;
   /** The time stamp of the deciding signature. */
@@ -150,8 +163,11 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
   // An intact signature around the encryption must not hide a bad one.
   const others = signed.filter((layer) => layer.problem !== 'around-encryption');
   const ofSender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
-  const result =
+  const closest =
     trusted ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
+  // Nor must a signature that anyone could have added.
+  const broken = others.findLast(({ problem }) => problem === 'bytes-altered' || problem === 'revoked');
+  const result = closest?.unconfirmed ? (broken ?? closest) : closest;
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUndecrypted =
     encrypted.some((layer) => layer.outcome !== 'opened') || left.some(({ what }) => what === 'encrypted');
@@ -162,6 +178,7 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
     encryption: hasUndecrypted ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
     signer: result?.signer ?? null,
     problem: trusted ? null : (result?.problem ?? (result ? 'part-only' : null)),
+    ...(result?.unconfirmed && { unconfirmed: result.unconfirmed }),
     ...(result?.onBehalf && !trusted ? { onBehalf: true } : {}),
     ...(result?.timeStamp && { timeStamp: result.timeStamp }),
   };

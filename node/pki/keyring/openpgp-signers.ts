@@ -15,6 +15,8 @@ export interface OpenPgpSigners {
     readonly publicKey: Uint8Array;
     readonly fingerprint: string;
     readonly trusted: boolean;
+    /** The problem of its signatures, if it is recorded as revoked or distrusted. */
+    readonly blocked?: 'revoked' | 'not-trusted' | undefined;
     /** For a gateway's key, the mail domain that it signs for. Absent for a personal key. */
     readonly gatewayOf?: string;
   }[];
@@ -26,14 +28,13 @@ export function openPgpSigners(
 ): OpenPgpSigners {
   const keys = request.addresses.flatMap((address) => [
     ...gatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
-    ...models.partnerKeys
-      .ofAddress(address)
-      .filter((k) => k.status !== 'revoked')
-      .map((k) => ({
-        publicKey: fromBase64Url(k.facts.publicKey),
-        fingerprint: k.fingerprint,
-        trusted: k.status === 'trusted',
-      })),
+    ...models.partnerKeys.ofAddress(address).map((k) => ({
+      publicKey: fromBase64Url(k.facts.publicKey),
+      fingerprint: k.fingerprint,
+      trusted: k.status === 'trusted',
+      ...(k.status === 'revoked' && { blocked: 'revoked' as const }),
+      ...(k.status === 'distrusted' && { blocked: 'not-trusted' as const }),
+    })),
     ...ownOpenPgpKeys(models, address).map((k) => ({
       publicKey: k.publicKey,
       fingerprint: k.fingerprint,

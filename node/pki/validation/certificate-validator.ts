@@ -22,7 +22,7 @@ import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersWithoutStatus } from './issuers-without-status.ts';
-import { missingIssuers, topOfChain } from './missing-issuers.ts';
+import { chainOf, missingIssuers } from './missing-issuers.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
 
@@ -48,6 +48,8 @@ interface ValidationResult extends PathVerdict {
   readonly statuses?: readonly CertificateStatus[];
   /** Set if there is no path because a missing CA certificate could not be fetched. */
   readonly issuerProblem?: string;
+  /** Its chain, leaf first, if the only known fault is that nobody has trusted or distrusted a CA in it. */
+  readonly unknownChain?: readonly X509Certificate[];
 }
 
 export function certificateValidator(
@@ -63,6 +65,7 @@ export function certificateValidator(
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
+  let refusedAuthorities = authorities;
   const noStatusCache = issuersWithoutStatus(nowMs);
   const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   const revisionNow = (): string =>
@@ -87,6 +90,7 @@ export function certificateValidator(
     const timeStampCas = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
     timeStampAnchors = new CertificatePool([...anchors.all(), ...timeStampCas]);
     const accepted = models.certificates.authorities().filter((item) => !isRefused(item));
+    refusedAuthorities = new CertificatePool(models.certificates.authorities().filter(isRefused).map(read));
     const before = partnersAuthorities;
     const readOnce = (item: KnownCertificate) => before.get(item.facts.sha256) ?? read(item);
     partnersAuthorities = new Map(accepted.map((item) => [item.facts.sha256, readOnce(item)]));
@@ -168,11 +172,22 @@ export function certificateValidator(
       statuses.push(...pathStatuses);
       return pathStatuses;
     });
-    if (verdict.problem === 'not-trusted' && usage === 'sign' && !allowedAnchors)
-      onUntrusted(leaf, topOfChain(leaf, intermediates));
-    const [issuerProblem] = verdict.problem === 'not-trusted' ? problems : [];
-    return { ...verdict, statuses, ...(issuerProblem && { issuerProblem }) };
+    if (verdict.problem !== 'not-trusted') return { ...verdict, statuses };
+    const chain = chainOf(leaf, intermediates);
+    if (usage === 'sign' && !allowedAnchors) onUntrusted(leaf, chain.at(-1)!);
+    const [issuerProblem] = problems;
+    const isUnknown =
+      verdict.isUnanchored && validNow(leaf, usage, atMs) === null && !chain.some(hasRefusedIssuer);
+    return {
+      ...verdict,
+      statuses,
+      ...(issuerProblem && { issuerProblem }),
+      ...(isUnknown && { unknownChain: chain }),
+    };
   }
+
+  const hasRefusedIssuer = (certificate: X509Certificate): boolean =>
+    refusedAuthorities.issuersOf(certificate).some((issuer) => certificate.isSignedBy(issuer));
 
   async function validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
     const { leaf, others, usage, atMs, provenAtMs } = query;
@@ -266,6 +281,7 @@ export function certificateValidator(
       return {
         problem: issuerProblem ? 'issuer-unavailable' : problem,
         identity,
+        ...(result.unknownChain && { isIssuerUnknown: true }),
         ...(gatewayOf.length > 0 && { gatewayOf }),
         ...(uncheckedGatewayOf.length > 0 && { uncheckedGatewayOf }),
       };

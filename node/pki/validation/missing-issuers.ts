@@ -19,7 +19,7 @@ export async function missingIssuers(
     const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
     const result = findPath(leaf, { ...request, intermediates });
     if (result.ok || result.problem !== 'no-path') return found;
-    const top = topOfChain(leaf, intermediates);
+    const top = chainOf(leaf, intermediates).at(-1)!;
     if (top.isSelfIssued || top.extensions.issuerUrls.length === 0) return found;
     const issuers = await fetchIssuers(top);
     if (!issuers.some((item) => top.isSignedBy(item))) return found;
@@ -30,8 +30,8 @@ export async function missingIssuers(
 
 const SIGNATURES_MAX = 64; // As in path building: a message may carry a hundred CAs with the same name.
 
-/** The highest certificate reachable from the leaf within SIGNATURES_MAX signature checks. */
-export function topOfChain(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate {
+/** The leaf and the issuers above it, as far as SIGNATURES_MAX signature checks reach. */
+export function chainOf(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate[] {
   const chain = [leaf];
   let signaturesLeft = SIGNATURES_MAX;
   for (;;) {
@@ -39,7 +39,7 @@ export function topOfChain(leaf: X509Certificate, intermediates: CertificatePool
     const next = intermediates
       .issuersOf(last)
       .find((item) => !chain.includes(item) && signaturesLeft-- > 0 && last.isSignedBy(item));
-    if (!next) return last;
+    if (!next) return chain;
     chain.push(next);
   }
 }

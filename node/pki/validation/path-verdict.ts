@@ -26,6 +26,8 @@ export interface PathVerdict {
   readonly revokedLaterAtMs: number | null;
   /** Leaf first, anchor last. Null if there is no path. */
   readonly path: CertificatePath | null;
+  /** No trust anchor was reached, as opposed to a path that is invalid. */
+  readonly isUnanchored?: true;
 }
 
 /** `provenAtMs` is the time by which a time stamp proves that the signature existed, or null. */
@@ -46,6 +48,8 @@ export async function pathVerdict(
   let best: PathVerdict | null = null;
   for (let checked = 0; checked < PATHS_MAX; ) {
     const next = paths.next();
+    if (next.done && !best && next.value.problem === 'no-path')
+      return { ...noPath('not-trusted'), isUnanchored: true };
     if (next.done) return best ?? noPath(PROBLEMS[next.value.problem] ?? 'not-trusted');
     const path = next.value;
     // Another certificate for a compromised key does not help.

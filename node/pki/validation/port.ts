@@ -20,6 +20,8 @@ export interface SignerQuery {
 export interface SignerResult {
   readonly problem: SignatureProblem | null;
   readonly identity: SignerIdentity;
+  /** Its only known fault is that its chain does not reach a CA that anyone has trusted or distrusted. */
+  readonly isIssuerUnknown?: true;
   /** The mail domains, if any, for which this is the gateway certificate. Independent of `problem`. */
   readonly gatewayOf?: readonly string[];
   /** The same, except that its revocation status could not be checked. */

@@ -158,7 +158,7 @@ describe('a CA that arrived with signed mail', () => {
   }
 
   it('is offered to the administrator once, and takes effect only when trusted', async () => {
-    assert.match(await signed(unknown, 'of-unknown-1'), /NOT valid: the signer is not trusted here/);
+    assert.match(await signed(unknown, 'of-unknown-1'), /not confirmed: the issuer of the certificate/);
     await signed(unknown, 'of-unknown-2');
     const { id, addresses } = await seen('CN=Issuing, O=Unknown', 2);
     assert.deepEqual(addresses, [paul]);

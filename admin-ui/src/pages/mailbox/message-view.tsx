@@ -11,9 +11,9 @@ import { formatBytes } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { SIGNATURE_TONES } from '../messages/verdict-card.tsx';
+import { SignatureBadge } from '../messages/signature-badge.tsx';
 
 export function MessageView({ id }: { id: string }) {
   const { t } = useTranslation();
@@ -84,12 +84,7 @@ function RecipientPreview({ view, isExternal }: { view: RecipientView; isExterna
               <StatusBadge tone={ENCRYPTION[view.encryption]}>
                 {t(`verdict.encryption.${view.encryption}`)}
               </StatusBadge>
-              {view.encryption !== 'not-opened' && (
-                <StatusBadge tone={SIGNATURE_TONES[view.signature]}>
-                  {t(`verdict.signature.${view.signature}`)}
-                </StatusBadge>
-              )}
-              {view.problem !== null && <BodyText>{t(`verdict.problem.${view.problem}`)}</BodyText>}
+              {view.encryption !== 'not-opened' && <SignatureBadge verdict={view} />}
               {view.signerAddress !== '' && (
                 <LongText>
                   {t('mailbox.reading.signer', { address: view.signerAddress })}

@@ -8,6 +8,7 @@ import { RowTime } from '../../components/format.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { signatureState } from './signature-badge.tsx';
 
 export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   'in-line': 'calm',
@@ -52,9 +53,7 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
   if (writtenIn) return [t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })];
   const arrived = [
     ...(encryption === 'none' ? [] : [t(`verdict.encryption.${encryption}`)]),
-    ...(signature === 'none'
-      ? []
-      : [t(verdict?.signedAround ? 'verdict.signedAround' : `verdict.signature.${signature}`)]),
+    ...(verdict && signature !== 'none' ? [t(`verdict.signature.${signatureState(verdict)}`)] : []),
   ];
   return arrived.length > 0
     ? arrived

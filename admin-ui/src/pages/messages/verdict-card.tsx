@@ -7,14 +7,9 @@ import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card, Surface } from '../../components/layout.tsx';
-import { BodyText, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import { LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import { SignatureBadge } from './signature-badge.tsx';
 
-export const SIGNATURE_TONES: Record<Verdict['signature'], Tone> = {
-  valid: 'good',
-  gateway: 'calm',
-  'not-verified': 'bad',
-  none: 'none',
-};
 const ENCRYPTION: Record<Verdict['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'warn',
@@ -38,16 +33,7 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
       <StatusBadge tone={ENCRYPTION[verdict.encryption]}>
         {t(`verdict.encryption.${verdict.encryption}`)}
       </StatusBadge>
-      {verdict.problem === 'around-encryption' ? (
-        <StatusBadge tone="warn">{t('verdict.signedAround')}</StatusBadge>
-      ) : (
-        <StatusBadge
-          tone={verdict.problem === 'revocation-unknown' ? 'warn' : SIGNATURE_TONES[verdict.signature]}
-        >
-          {t(`verdict.signature.${verdict.signature}`)}
-        </StatusBadge>
-      )}
-      {verdict.problem !== null && <BodyText>{t(`verdict.problem.${verdict.problem}`)}</BodyText>}
+      <SignatureBadge verdict={verdict} />
       {verdict.signer !== null && (
         <LongText>
           {t('verdict.signer', {

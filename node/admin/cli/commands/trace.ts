@@ -129,18 +129,30 @@ const ON_ARRIVAL = {
   valid: 'signature valid',
   gateway: "signed by the sender's gateway",
   'not-verified': 'signature NOT valid',
-  around: 'signed outside the encryption',
-  unchecked: 'certificate revocation not checked',
+};
+
+/** Signatures that are not valid, although nothing shows that the message was modified. */
+const DOUBTS: Readonly<Record<string, string>> = {
+  'issuer-unknown': 'signed, issuer unknown',
+  'key-not-verified': 'signed, key not verified',
+  'key-unknown': 'signed, key unknown',
+  'around-encryption': 'signed outside the encryption',
+  'revocation-unknown': 'certificate revocation not checked',
+  'issuer-unavailable': 'signature could NOT be checked',
+  'part-only': 'only partly signed',
+  'signed-apart': 'only partly signed',
 };
 
 /** The protection on arrival if there was any, otherwise on departure: a message decrypted for its reader is not "unencrypted". */
 export function describeProtection({ verdict, protections }: Pick<Row, 'verdict' | 'protections'>): string {
   if (verdict?.writtenIn) return `written in ${verdict.writtenIn.place}`;
   const { encryption = 'none', signature = 'none' } = verdict ?? {};
-  const signed = verdict?.signedAround ? 'around' : verdict?.revocationUnknown ? 'unchecked' : signature;
-  const arrived = ([encryption, signed] as const).flatMap((code) =>
-    code === 'none' ? [] : [ON_ARRIVAL[code]],
-  );
+  const arrived = [
+    ...(encryption === 'none' ? [] : [ON_ARRIVAL[encryption]]),
+    ...(signature === 'none'
+      ? []
+      : [DOUBTS[verdict?.unconfirmed ?? verdict?.problem ?? ''] ?? ON_ARRIVAL[signature]]),
+  ];
   return (arrived.length > 0 ? arrived : protections).join(', ');
 }
 

@@ -18,6 +18,8 @@ export interface VerificationKey {
   readonly publicKey: Uint8Array;
   /** Trusted by an operator, or our own. */
   readonly trusted: boolean;
+  /** The problem of its signatures, if it is recorded as revoked or distrusted. */
+  readonly blocked?: 'revoked' | 'not-trusted' | undefined;
   /** Set for a domain key: the mail domain whose gateway owns it. */
   readonly gatewayOf?: string;
 }
@@ -84,16 +86,20 @@ export async function verifySignatures(request: VerificationRequest): Promise<Si
   if (!isMessageSignature(signature)) return notVerified('malformed', whole);
   const found = await keyOf(signature, request.findSigners);
   const algorithms = namesOf(signature, found?.packet.getAlgorithmInfo() ?? null);
-  if (!found) return { ...notVerified('signer-key-unknown', whole), ...algorithms };
+  if (!found)
+    return { ...notVerified('signer-key-unknown', whole), ...algorithms, unconfirmed: 'key-unknown' };
   const problem =
     (await cryptographicProblem(signature, found, request)) ??
     (await keyProblem(signature, found.key, request.atMs)) ??
     (hashStrength(signature.hashAlgorithm as number) === 'weak' ? 'weak-algorithm' : null) ??
+    found.blocked ??
     (found.trusted ? null : 'not-trusted');
   const { gatewayOf } = found;
   const identity = await identityOf(found.key, signature, request.atMs);
   const signer = { ...identity, ...(gatewayOf && { gatewayOf }) };
   const report = { kind: 'signed', technology: 'openpgp', ...algorithms, signer, whole } as const;
+  if (problem === 'not-trusted' && !found.blocked)
+    return { ...report, outcome: 'not-verified', problem, unconfirmed: 'key-not-verified' };
   return problem === null
     ? { ...report, outcome: 'valid' }
     : { ...report, outcome: 'not-verified', problem, signer: problem === 'bytes-altered' ? null : signer };
@@ -115,11 +121,9 @@ function notVerified(problem: SignatureProblem, whole: boolean): SignedReport {
 const isMessageSignature = (signature: SignaturePacket): boolean =>
   signature.signatureType === enums.signature.binary || signature.signatureType === enums.signature.text;
 
-interface FoundKey {
+interface FoundKey extends Omit<VerificationKey, 'publicKey'> {
   readonly key: Key;
   readonly packet: Key['keyPacket'];
-  readonly trusted: boolean;
-  readonly gatewayOf?: string | undefined;
 }
 
 async function keyOf(signature: SignaturePacket, findSigners: FindSigners): Promise<FoundKey | null> {
@@ -128,14 +132,14 @@ async function keyOf(signature: SignaturePacket, findSigners: FindSigners): Prom
     ? Buffer.from(signature.issuerFingerprint).toString('hex')
     : null;
   const candidates = await findSigners(fingerprint === null ? [keyId] : [keyId, fingerprint]);
-  for (const { publicKey, trusted, gatewayOf } of candidates) {
+  for (const { publicKey, ...standing } of candidates) {
     const key = await parsedKey(publicKey).catch((error: Error) => {
       if (error instanceof OpenPgpError) return null; // A key that cannot be read did not sign.
       throw error;
     });
     for (const part of key?.getKeys(signature.issuerKeyID) ?? []) {
       if (key && (fingerprint === null || part.getFingerprint() === fingerprint)) {
-        return { key, packet: part.keyPacket as Key['keyPacket'], trusted, gatewayOf };
+        return { ...standing, key, packet: part.keyPacket as Key['keyPacket'] };
       }
     }
   }

@@ -123,7 +123,9 @@ export interface MailRow {
   readonly mailboxes?: readonly (readonly MailboxMark[])[];
 }
 
-interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writtenIn'> {
+interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writtenIn' | 'unconfirmed'> {
+  /** Why the signature is not valid; absent if it is. */
+  readonly problem?: NonNullable<Verdict['problem']>;
   /** The signature is intact, but covers only the ciphertext. */
   readonly signedAround?: true;
   /** The signature is intact, but the revocation status of its certificate could not be checked. */
@@ -168,6 +170,8 @@ export function rowOf(mail: MailTrace): MailRow {
       ? {
           signature: verdict.signature,
           encryption: verdict.encryption,
+          ...(verdict.problem && { problem: verdict.problem }),
+          ...(verdict.unconfirmed && { unconfirmed: verdict.unconfirmed }),
           ...(verdict.problem === 'around-encryption' && { signedAround: true }),
           ...(verdict.problem === 'revocation-unknown' && { revocationUnknown: true }),
           ...(verdict.writtenIn && { writtenIn: verdict.writtenIn }),

@@ -20,6 +20,7 @@ import {
   importPublicKeys,
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
+import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import type { MailContent } from '../content/content.ts';
 import type { SentKey } from '../contracts/discovered-keys.ts';
 import type { CallMain, Requests } from '../contracts/requests.ts';
@@ -42,7 +43,7 @@ const CORRECTLY_SIGNED: readonly (SignatureProblem | undefined)[] = [
 type ReceivedKey = OpenPgpKeyDescription & Pick<SentKey, 'origin'>;
 
 /** A key, merged from the stored copy and the one in the message. */
-type MergedKey = ReceivedKey & { readonly trusted: boolean };
+type MergedKey = ReceivedKey & Pick<VerificationKey, 'trusted' | 'blocked'>;
 
 /** Like `unwrapLayers`, but also uses and reports the keys in the message. */
 export async function unwrapWithIncludedKeys(
@@ -101,8 +102,7 @@ function withExtraKeys(callMain: CallMain, updates: readonly MergedKey[]): CallM
     if (request !== 'openPgpSigners') return response;
     const { keys } = response as Requests['openPgpSigners'][1];
     const others = keys.filter(({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint));
-    const added = updates.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted }));
-    return { keys: [...others, ...added] } as typeof response;
+    return { keys: [...others, ...updates] } as typeof response;
   };
 }
 
@@ -119,8 +119,9 @@ export async function updatesIn(
     if (!known) updates.push({ ...key, trusted: false });
     else {
       const merged = await mergeKey(known.publicKey, key.publicKey, atMs);
-      const { trusted } = known;
-      if (merged) updates.push({ ...(await describeKey(merged, atMs)), origin: key.origin, trusted });
+      const { trusted, blocked } = known;
+      if (merged)
+        updates.push({ ...(await describeKey(merged, atMs)), origin: key.origin, trusted, blocked });
     }
   }
   return updates;

@@ -198,7 +198,8 @@ function withFromMismatch(verdict: Verdict, inner: string | null, signers: reado
   if (inner === null || (inner !== '' && isSignerAddress)) return verdict;
   const signature = verdict.signature === 'none' ? 'none' : 'not-verified';
   const earlier = verdict.problem === 'revocation-unknown' ? null : verdict.problem;
-  return { ...verdict, signature, problem: earlier ?? 'address-mismatch' };
+  const { unconfirmed: _, ...rest } = verdict;
+  return { ...rest, signature, problem: earlier ?? 'address-mismatch' };
 }
 
 /**

@@ -81,7 +81,7 @@ type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
  * Returns the layer with the matching address first. Without a match, it is no longer valid.
  */
 export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapContext): SignedLayer {
-  if (layer.signer === null) return layer;
+  if (layer.signer === null) return from === null ? withoutDoubt(layer) : layer;
   const { addresses, gatewayOf } = layer.signer;
   if (gatewayOf !== undefined && layer.outcome === 'valid') {
     const isItsDomain = from !== null && domainOf(from) === gatewayOf;
@@ -96,7 +96,10 @@ export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapConte
   const first = addresses[matchIndex];
   const orderedAddresses =
     first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== matchIndex)];
-  const known = { ...layer, signer: { ...layer.signer, addresses: orderedAddresses } };
+  const known = {
+    ...(matchIndex < 0 || from === null ? withoutDoubt(layer) : layer),
+    signer: { ...layer.signer, addresses: orderedAddresses },
+  };
   // Even with the missing CA certificate, this would not be the sender's signature.
   if (layer.problem === 'issuer-unavailable' && fromIndex < 0) return { ...known, problem: 'not-trusted' };
   if (layer.outcome !== 'valid' || fromIndex >= 0) return known;
@@ -106,6 +109,9 @@ export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapConte
   const onBehalf = from !== null && matchIndex >= 0;
   return { ...known, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
 }
+
+/** For a signature that would not be the sender's even if its key were trusted. */
+const withoutDoubt = ({ unconfirmed: _, ...layer }: SignedLayer): SignedLayer => layer;
 
 /** For a signer whose revocation status could not be checked: never valid, and any other problem comes first. */
 export function withoutRevocationCheck(layer: SignedLayer): SignedLayer {

@@ -123,6 +123,7 @@ async function signatureLayer(report: SignedReport, context: UnwrapContext): Pro
   let problem: SignatureProblem | null = report.problem;
   let identity: SignerIdentity | null = null;
   let isUnchecked = false;
+  let isIssuerUnknown = false;
   const timeStamp = signer ? await timeStampOf(signer, context) : null;
   if (signer?.certificate) {
     const request = {
@@ -146,8 +147,10 @@ async function signatureLayer(report: SignedReport, context: UnwrapContext): Pro
       claimedAtMs: signer.signingTimeMs,
       ...(isGateway && gatewayOf !== null && { gatewayOf }),
     };
+    const isWeak = signer.weak.some(isWeakDigest);
+    isIssuerUnknown = problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true;
     problem ??= isGateway || isUnchecked ? null : response.problem;
-    problem ??= signer.weak.some(isWeakDigest) ? 'weak-algorithm' : null;
+    problem ??= isWeak ? 'weak-algorithm' : null;
   } else problem ??= 'signer-certificate-missing'; // A signature without a known signer is never valid.
   const layer = signedBySender(
     {
@@ -157,6 +160,7 @@ async function signatureLayer(report: SignedReport, context: UnwrapContext): Pro
       weak: signer?.weak ?? [],
       outcome: problem === null ? 'valid' : 'not-verified',
       ...(problem ? { problem } : {}),
+      ...(isIssuerUnknown && problem === 'not-trusted' && { unconfirmed: 'issuer-unknown' }),
       signer: identity,
       whole: true,
       ...(timeStamp && { timeStamp }),

@@ -153,7 +153,7 @@ describe('a message with a domain signature', () => {
     const files = ['signature', 'content'].map((name) => join(gnupg.folder, name));
     assert.match(gnupg.run(['--status-fd', '1', '--verify', ...files]).toString(), /VALIDSIG/);
 
-    assert.match((await said(mail)).report, /NOT valid: the signer's key is not known/);
+    assert.match((await said(mail)).report, /not confirmed: the signer's key is not known/);
     await theirs.trust(publicKey);
     assert.match((await said(mail)).report, /NOT valid: it names the gateway of the sender.s domain/);
     await assign(`openpgp/${fingerprint}`);

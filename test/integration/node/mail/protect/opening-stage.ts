@@ -20,6 +20,7 @@ import { applyEdits } from '#domain/mail/rewrite.ts';
 import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
 import { statusEdits } from '#domain/mail/status.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
+import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { demoPartner, partnerPort } from '#node/mail/demo/demo-partner.ts';
@@ -66,6 +67,8 @@ export interface OpeningStage {
   gpg(args: readonly string[], input?: string | Buffer): Buffer;
   /** OpenPGP keys that the gateway knows and an operator trusts. */
   readonly openPgpKeys: Map<string, Buffer>;
+  /** Overrides that trust for an address's key. */
+  readonly standing: Map<string, Pick<VerificationKey, 'trusted' | 'blocked'>>;
   /** Keys that arrived with messages and would have been stored. */
   readonly sentKeys: SentKey[];
   remove(): void;
@@ -92,6 +95,7 @@ export async function openingStage(
     openPgpKeys.set(address, gnupg.makeKey(address, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
   }
   const sentKeys: SentKey[] = [];
+  const standing: OpeningStage['standing'] = new Map();
   const aliceKey = keys.openPgp.key.getFingerprint();
   const recipient = {
     address: alice,
@@ -108,7 +112,7 @@ export async function openingStage(
       const found = addresses.flatMap((one) => openPgpKeys.get(one) ?? []);
       const keys = found.map(async (publicKey) => {
         const { fingerprint } = await describeKey(publicKey, Date.now());
-        return { publicKey, fingerprint, trusted: true };
+        return { publicKey, fingerprint, trusted: true, ...standing.get(addresses[0] ?? '') };
       });
       return { keys: await Promise.all(keys) };
     }
@@ -166,6 +170,7 @@ export async function openingStage(
       partner(bob).run(['cms', '-encrypt', '-binary', '-outform', 'DER', ...args, 'alice.pem'], entity),
     gpg: (args, input) => gnupg.mustRun(['-r', aliceKey, ...args], input),
     openPgpKeys,
+    standing,
     sentKeys,
     remove() {
       for (const one of people.values()) one.remove();

@@ -15,6 +15,10 @@ it('shows how a protected message arrived, and how any other message was sent', 
     ['none', 'none', 'smime signed and encrypted', 'smime signed and encrypted'],
   ] as const)
     assert.equal(describeProtection({ verdict: { encryption, signature }, protections: [left] }), text);
+  const untrusted = { encryption: 'none', signature: 'not-verified', problem: 'not-trusted' } as const;
+  assert.equal(describeProtection({ verdict: untrusted, protections: [] }), 'signature NOT valid');
+  const unknown = { ...untrusted, unconfirmed: 'issuer-unknown' } as const;
+  assert.equal(describeProtection({ verdict: unknown, protections: [] }), 'signed, issuer unknown');
   assert.equal(describeProtection({ verdict: null, protections: [] }), '');
   const writtenIn = { place: 'webmail', address: 'bob@partner.example' } as const;
   const verdict = { encryption: 'none', signature: 'none', writtenIn } as const;

@@ -1,0 +1,36 @@
+/** The result of a signature check. One that is merely unconfirmed is amber, and a bad one is red. */
+import { useTranslation } from 'react-i18next';
+import type { Verdict } from '../../api/types.ts';
+import { BodyText, StatusBadge, type Tone } from '../../components/text.tsx';
+
+type SignatureResult = Pick<Verdict, 'signature' | 'unconfirmed'> & { readonly problem?: string | null };
+
+const DOUBTS = ['revocation-unknown', 'issuer-unavailable', 'part-only', 'around-encryption'] as const;
+const TONES: Readonly<Record<string, Tone>> = {
+  valid: 'good',
+  gateway: 'calm',
+  'not-verified': 'bad',
+  none: 'none',
+};
+
+export function signatureState({ signature, problem, unconfirmed }: SignatureResult) {
+  if (signature !== 'not-verified') return signature;
+  const kind = problem === 'signed-apart' ? 'part-only' : problem;
+  return unconfirmed ?? DOUBTS.find((doubt) => doubt === kind) ?? signature;
+}
+
+export function SignatureBadge({ verdict }: { verdict: SignatureResult }) {
+  const { t } = useTranslation();
+  const { problem, unconfirmed } = verdict;
+  const state = signatureState(verdict);
+  return (
+    <>
+      <StatusBadge tone={TONES[state] ?? 'warn'}>{t(`verdict.signature.${state}`)}</StatusBadge>
+      {problem && (
+        <BodyText>
+          {t(unconfirmed ? `verdict.unconfirmed.${unconfirmed}` : `verdict.problem.${problem}`)}
+        </BodyText>
+      )}
+    </>
+  );
+}

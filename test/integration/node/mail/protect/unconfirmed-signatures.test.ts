@@ -1,0 +1,126 @@
+/** A signature that only lacks trust is reported differently from a bad one, and never as valid. Signed by OpenSSL and GnuPG. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { LANGUAGES } from '#domain/kernel/language.ts';
+import { stripForged } from '#domain/mail/forged-status.ts';
+import { withoutOwnTags } from '#domain/mail/subject-tags.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { type OpensslAuthority, opensslAuthority } from '../../../../support/gateway/openssl-authority.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { recorded } from '../../../../support/projections/history.ts';
+import {
+  bob,
+  clearSigned,
+  dora,
+  mailOf,
+  multipart,
+  type OpeningStage,
+  openingStage,
+} from './opening-stage.ts';
+
+const TEXT = 'Content-Type: text/plain\r\n\r\npay 100\r\n';
+let stage: OpeningStage;
+let authority: OpensslAuthority;
+let models = new ReadModels();
+
+before(async () => {
+  authority = opensslAuthority('Unknown');
+  authority.issue('bob', bob);
+  stage = await openingStage((query) =>
+    certificateValidator(models, validationHere(Date.now), Date.now).validateSigner(query),
+  );
+});
+afterEach(() => {
+  models = new ReadModels();
+  stage.standing.clear();
+});
+after(() => {
+  stage?.remove();
+  authority?.remove();
+});
+
+function smime(...args: readonly string[]): string {
+  const signer = ['-signer', 'bob.pem', '-inkey', 'bob.key', '-certfile', 'issuing.pem'];
+  return clearSigned(
+    TEXT,
+    authority.run(['cms', '-sign', '-binary', '-outform', 'DER', ...signer, ...args], TEXT),
+  );
+}
+
+const openPgp = (by: string, part = TEXT): string =>
+  multipart(
+    'multipart/signed; protocol="application/pgp-signature"',
+    part,
+    `Content-Type: application/pgp-signature\r\n\r\n${stage.gpg(['-u', by, '--armor', '--detach-sign'], part)}`,
+  );
+
+const subjectOf = async (mail: string): Promise<string> => (await stage.read(mail)).subject;
+const NOT_VALID = '[signature NOT valid] plans';
+
+describe('an S/MIME signature from an unknown CA', () => {
+  it('has its own tag and report, and keeps the released status', async () => {
+    const { subject, report, statusLine } = await stage.read(mailOf(smime()));
+    assert.equal(subject, '[signed, issuer unknown] plans');
+    assert.match(report, /^The message is signed, but the sender's identity is not confirmed: the issuer/);
+    assert.match(statusLine, /status=not-verified;.*problem=not-trusted;\s+unconfirmed=issuer-unknown;/s);
+  });
+
+  it('is NOT valid if it is modified, by someone else or weak', async () => {
+    assert.equal(await subjectOf(mailOf(smime().replace('pay 100', 'pay 900'))), NOT_VALID);
+    assert.equal(await subjectOf(mailOf(smime(), `From: ${dora}`)), NOT_VALID);
+    assert.equal(await subjectOf(mailOf(smime('-md', 'sha1'))), NOT_VALID);
+  });
+
+  for (const name of ['bob', 'issuing', 'root']) {
+    it(`is NOT valid once the certificate "${name}" is distrusted`, async () => {
+      const der = authority.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
+      const facts = factsOfCertificate(readCertificate(der), null);
+      const [certificate, at] = [facts.sha256, Date.now()];
+      const history = recorded(
+        { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at } },
+        { certificate, event: { type: 'CertificateDistrusted', at } },
+      );
+      for (const event of history) models.apply(event);
+      assert.equal(await subjectOf(mailOf(smime())), NOT_VALID);
+    });
+  }
+});
+
+describe('an OpenPGP signature', () => {
+  it('by a key that is unknown or not verified says so', async () => {
+    assert.equal(await subjectOf(mailOf(openPgp(dora))), '[signed, key unknown] plans');
+    stage.standing.set(bob, { trusted: false });
+    assert.equal(await subjectOf(mailOf(openPgp(bob))), '[signed, key not verified] plans');
+    assert.equal(await subjectOf(mailOf(openPgp(bob).replace('pay 100', 'pay 900'))), NOT_VALID);
+  });
+
+  it('by a revoked or distrusted key is NOT valid', async () => {
+    for (const blocked of ['revoked', 'not-trusted'] as const) {
+      stage.standing.set(bob, { trusted: false, blocked });
+      const { subject, version } = await stage.read(mailOf(openPgp(bob)));
+      assert.deepEqual([subject, version.verdict.problem], [NOT_VALID, blocked]);
+    }
+  });
+
+  it('by an unknown key does not hide a modification', async () => {
+    const modified = smime().replace('pay 100', 'pay 900');
+    const { subject, version } = await stage.read(mailOf(openPgp(dora, modified)));
+    assert.deepEqual([subject, version.verdict.problem], [NOT_VALID, 'bytes-altered']);
+  });
+});
+
+it('removes the tags from replies and from incoming mail, in every language', async () => {
+  stage.standing.set(bob, { trusted: false });
+  for (const entity of [smime(), openPgp(bob), openPgp(dora)]) {
+    for (const language of LANGUAGES) {
+      const { subject } = await stage.read(mailOf(entity), language);
+      assert.match(subject, /^\[.+, .+\] plans$/);
+      assert.equal(withoutOwnTags(`Re: ${subject}`), 'Re: plans');
+      const forged = await stage.read(mailOf(TEXT).replace('Subject: plans', `Subject: ${subject}`));
+      assert.equal(stripForged(forged.version.entity).length, 1, subject);
+    }
+  }
+});
