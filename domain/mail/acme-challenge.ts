@@ -16,9 +16,12 @@ import { referenceFields } from './dsn.ts';
 
 const TOKEN_CHARACTERS_MIN = 22; // 128 bits.
 
-/** The first part of the token, or null if the message is not a challenge (a reply to one is not). */
+/**
+ * The first part of the token, or null if the message is not a challenge (a reply to one is not). §3.1 requires
+ * `Auto-Submitted`, but some CAs omit it.
+ */
 export function challengeToken(header: Header): string | null {
-  if (!/^auto-generated\b/i.test(firstValue(header, 'auto-submitted') ?? '')) return null;
+  if (!/^auto-generated\b/i.test(firstValue(header, 'auto-submitted') ?? 'auto-generated')) return null;
   const [, written] = /^ACME:\s+(.+)$/s.exec(subjectOf(header)) ?? [];
   const token = written?.replace(/\s/g, '').replace(/=+$/, '') ?? '';
   return token.length >= TOKEN_CHARACTERS_MIN && /^[\w-]+$/.test(token) ? token : null;

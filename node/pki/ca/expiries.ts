@@ -35,6 +35,8 @@ export interface ExpiryRow {
   /** The owner, or the setting that names the item. */
   readonly name: string;
   readonly endsAtMs: number;
+  /** When its validity began. Only for TLS server certificates. */
+  readonly beginsAtMs?: number;
 }
 
 export interface ExpiryDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
@@ -126,24 +128,23 @@ function* caExpiries({ authorities }: ReadModels): Iterable<ExpiryRow> {
 function* serverExpiries({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'>): Iterable<ExpiryRow> {
   for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const) {
     const path = settings[part]?.tlsCertificate;
-    if (path) yield* serverRow('server-file', `${part}.tlsCertificate`, path);
+    if (path) yield* serverRow('server-file', `${part}.tlsCertificate`, () => readIfExists(path));
   }
   if (settings.receive.tls === 'own-ca' && !settings.receive.tlsCertificate)
-    yield* serverRow('own-server', 'STARTTLS', certificatePath(layout.receiveTls));
+    yield* serverRow('own-server', 'STARTTLS', () => readIfExists(certificatePath(layout.receiveTls)));
   for (const [part, name, folder] of [
     [settings.web, 'HTTPS', layout.webTls],
     [settings.publish, 'publish.tls', layout.publishTls],
   ] as const) {
     if (part?.tls === 'own-ca' && !part.tlsCertificate)
-      yield* serverRow('own-server', name, certificatePath(folder));
+      yield* serverRow('own-server', name, () => readIfExists(certificatePath(folder)));
   }
 }
 
 function* sharedExpiries({ sharedCertificates }: ReadModels): Iterable<ExpiryRow> {
   for (const server of SHARING_SERVERS) {
     const { certificate } = sharedCertificates.of(server);
-    if (certificate)
-      yield { what: 'server-file', id: null, name: `${server}/shared`, endsAtMs: certificate.notAfterMs };
+    if (certificate) yield* serverRow('server-file', `${server}/shared`, () => certificate.chain);
   }
 }
 
@@ -154,10 +155,16 @@ function* cloudExpiries({ cloudServers }: ReadModels): Iterable<ExpiryRow> {
   }
 }
 
-function* serverRow(what: ExpiryRow['what'], name: string, path: string): Iterable<ExpiryRow> {
+function* serverRow(
+  what: ExpiryRow['what'],
+  name: string,
+  read: () => string | Uint8Array | null,
+): Iterable<ExpiryRow> {
   try {
-    const pem = readIfExists(path);
-    if (pem) yield { what, id: null, name, endsAtMs: new NodeCertificate(pem).validToDate.getTime() };
+    const pem = read();
+    if (!pem) return;
+    const { validFromDate, validToDate } = new NodeCertificate(pem);
+    yield { what, id: null, name, endsAtMs: validToDate.getTime(), beginsAtMs: validFromDate.getTime() };
   } catch {
     // The server that uses an unreadable file has already reported it.
   }
@@ -169,16 +176,20 @@ const WARN_DAYS: Partial<Record<ExpiryRow['what'], number>> = {
   'trust-anchor': 30,
   'own-imported-certificate': 14,
   'cloud-certificate': 14,
-  'server-file': 14, // Automatic renewal tools act 30 days before expiry.
+  'server-file': 14,
   'own-server': 14, // Renewed 30 days before expiry, unless the event log is read-only.
   'own-list': 2, // CRLs are renewed four days before expiry, so something is wrong.
 };
 
+/** Of a TLS certificate's lifetime. ACME clients renew when a third is left, so by then renewal has failed. */
+const WARN_SHARE_MAX = 1 / 6;
+
 /** The items that an operator must act on now. */
 export function needingAction(rows: readonly ExpiryRow[], nowMs: number): ExpiryRow[] {
-  return rows.filter(({ what, endsAtMs }) => {
+  return rows.filter(({ what, endsAtMs, beginsAtMs = -Infinity }) => {
     const days = WARN_DAYS[what];
-    return days !== undefined && endsAtMs < nowMs + days * DAY_MS;
+    if (days === undefined) return false;
+    return endsAtMs < nowMs + Math.min(days * DAY_MS, (endsAtMs - beginsAtMs) * WARN_SHARE_MAX);
   });
 }
 

@@ -159,7 +159,7 @@ describe('a challenge email', () => {
     assert.equal(mailsTo(stage.server.from).length, 2);
   });
 
-  it('may be signed with S/MIME, including its header', async () => {
+  it('may be signed with S/MIME, including its header, and may lack Auto-Submitted', async () => {
     const authority = opensslAuthority('Acme Mail');
     try {
       authority.issue('acme', stage.server.from);
@@ -184,7 +184,7 @@ describe('a challenge email', () => {
           .run([...sign, ...outer], inner)
           .toString('latin1')
           .replace(/\r?\n/g, '\r\n');
-        await stage.deliver(mail, Buffer.from(`Auto-Submitted: auto-generated\r\n${signed}`, 'latin1'));
+        await stage.deliver(mail, Buffer.from(signed, 'latin1'));
       });
       assert.equal((await request(dana)).kind, 'waits');
       await issued(3);

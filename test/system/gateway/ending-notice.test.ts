@@ -13,6 +13,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { serverFiles } from '../../support/node/admin/server/server-files.ts';
 
 const OFFICER = 'officer@example.org';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ending-'));
@@ -35,20 +36,10 @@ function certificateOf(address: string): { readonly p12: Buffer; readonly pem: B
   return { p12, pem: run(['x509', '-in', 'own.pem']) };
 }
 
-it('notifies the postmaster once', async () => {
-  const [tlsKey, tlsCertificate] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
-  const made = [
-    'req',
-    '-x509',
-    '-newkey',
-    'rsa:2048',
-    '-nodes',
-    '-days',
-    '5',
-    '-subj',
-    '/CN=gateway.example.org',
-  ];
-  execFileSync('openssl', [...made, '-keyout', tlsKey, '-out', tlsCertificate], { stdio: 'ignore' });
+it('notifies the postmaster once', async (test) => {
+  const files = serverFiles();
+  test.after(files.remove);
+  const [tlsKey, tlsCertificate] = [files.path('server.key'), files.path('ending.pem')];
   gateway = await runGateway({ receive: { postmaster: OFFICER, tlsCertificate, tlsKey } });
   await gateway.stop(); // On the very first start, the queue may not exist yet.
   await gateway.start();

@@ -39,8 +39,7 @@ export type Reply =
   | { readonly ok: true; readonly answer: HttpResponse }
   | { readonly ok: false; readonly problem: Problem };
 
-export interface AcmeSession {
-  readonly newOrder: string;
+export interface AcmeSession extends AcmeDirectory {
   /** The account key's thumbprint (RFC 7638). */
   readonly thumbprint: string;
   /** A null `payload` makes a POST-as-GET request (§6.3). */
@@ -49,7 +48,15 @@ export interface AcmeSession {
 
 /** URLs from the server are requested without further checks, so they must be HTTPS. */
 export const httpsUrl = z.url({ protocol: /^https$/ });
-const directorySchema = z.object({ newNonce: httpsUrl, newAccount: httpsUrl, newOrder: httpsUrl });
+const directorySchema = z.object({
+  newNonce: httpsUrl,
+  newAccount: httpsUrl,
+  newOrder: httpsUrl,
+  revokeCert: httpsUrl.optional().catch(undefined),
+  /** RFC 9773 §3 */
+  renewalInfo: httpsUrl.optional().catch(undefined),
+});
+type AcmeDirectory = z.infer<typeof directorySchema>;
 const accountSchema = z.object({ contact: z.array(z.string()) });
 export const problemSchema = z.object({ type: z.string().default(''), detail: z.string().default('') });
 
@@ -63,13 +70,8 @@ export async function openSession(
 ): Promise<AcmeSession> {
   const key = await accountKey(ports, account);
   const exchange = httpExchange(ports, issuer);
-  const found = await exchange('GET', issuer.url);
-  const directory = directorySchema.safeParse(jsonOf(found));
-  if (found.status !== 200 || !directory.success) {
-    const why = `no ACME directory found at this URL (HTTP status ${found.status})`;
-    throw new AcmeError({ kind: 'failed', why });
-  }
-  const { newNonce, newAccount, newOrder } = directory.data;
+  const directory = await readDirectory(exchange, issuer.url);
+  const { newNonce, newAccount } = directory;
   let nonce = '';
 
   /** `identity` is the account URL, or the key while there is no account (§6.2). */
@@ -98,7 +100,15 @@ export async function openSession(
   const contact = account.contact && `mailto:${account.contact}`;
   const known = accountSchema.safeParse(jsonOf(registered.answer)).data?.contact;
   if (contact && known && !known.includes(contact)) await post(kid, { contact: [contact] }, { kid }); // §7.3.2
-  return { newOrder, thumbprint: key.thumbprint, post: (url, payload) => post(url, payload, { kid }) };
+  return { ...directory, thumbprint: key.thumbprint, post: (url, payload) => post(url, payload, { kid }) };
+}
+
+export async function readDirectory(exchange: Exchange, url: string): Promise<AcmeDirectory> {
+  const found = await exchange('GET', url);
+  const directory = directorySchema.safeParse(jsonOf(found));
+  if (found.status === 200 && directory.success) return directory.data;
+  const why = `no ACME directory found at this URL (HTTP status ${found.status})`;
+  throw new AcmeError({ kind: 'failed', why });
 }
 
 /** For a problem that affects all requests, not just this user's. */
@@ -112,7 +122,7 @@ export function jsonOf({ bytes }: HttpResponse): unknown {
 
 type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<HttpResponse>;
 
-function httpExchange({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
+export function httpExchange({ fetch }: ConnectorPorts, { trust }: Pick<AcmeServer, 'trust'>): Exchange {
   return async (method, url, body) => {
     const result = await fetch.exchange({
       method,

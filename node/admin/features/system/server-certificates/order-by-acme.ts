@@ -24,11 +24,17 @@ import {
   problemSchema,
   toAcmeError,
 } from '#node/pki/ca/connectors/acme-client.ts';
-import { type ConnectorPorts, type HttpResponse, shortLine } from '#node/pki/ca/connectors/connector.ts';
+import {
+  type ConnectorPorts,
+  type HttpResponse,
+  retryAfter,
+  shortLine,
+} from '#node/pki/ca/connectors/connector.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Challenges, OpenChallenges } from './challenge-server.ts';
+import { certificateId } from './renewal-advice.ts';
 import type { ServerName } from './server-certificates-types.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
@@ -54,8 +60,9 @@ export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrd
   else writeDurable(fileOf(layout, server), JSON.stringify(order));
 }
 
-const RETRY_MS = 1000;
-const POLLS_MAX = 120; // CAs take seconds; after two minutes it is better to retry later.
+const POLL_MS_MIN = 1000;
+const POLL_MS_MAX = 30_000;
+const ATTEMPT_MS = 8 * 60_000; // Less than the ten minutes that a gateway has for a shared certificate.
 const CLOCK_SKEW_MS = 5 * 60_000;
 
 const orderSchema = z.object({
@@ -80,6 +87,8 @@ const authorizationSchema = z.object({
 interface OrderContext {
   readonly session: AcmeSession;
   readonly stopped: AbortSignal;
+  readonly nowMs: () => number;
+  readonly deadlineMs: number;
 }
 
 async function post({ session }: OrderContext, url: string, payload: object | null): Promise<HttpResponse> {
@@ -94,18 +103,24 @@ function parseResponse<T>(schema: z.ZodType<T>, value: unknown): T {
   return read.data;
 }
 
-/** Polls until the resource is no longer pending. */
+class StillPending extends AcmeError {}
+
+/** Polls until the resource is no longer pending, at the intervals that the CA asks for (RFC 8555 §7.5.1). */
 async function pollUntilSettled<T extends { status: string }>(
   context: OrderContext,
   url: string,
   schema: z.ZodType<T>,
 ): Promise<T> {
-  for (let polls = 0; polls < POLLS_MAX; polls += 1) {
-    const found = parseResponse(schema, jsonOf(await post(context, url, null)));
+  const { nowMs, deadlineMs, stopped } = context;
+  for (let backoffMs = POLL_MS_MIN; ; backoffMs = Math.min(backoffMs * 1.5, POLL_MS_MAX)) {
+    const response = await post(context, url, null);
+    const found = parseResponse(schema, jsonOf(response));
     if (found.status !== 'pending' && found.status !== 'processing') return found;
-    await wait(RETRY_MS, null, { signal: context.stopped });
+    const askAtMs = Math.max(retryAfter(response, nowMs()) ?? nowMs() + backoffMs, nowMs() + POLL_MS_MIN);
+    if (askAtMs > deadlineMs)
+      throw new StillPending({ kind: 'failed', why: 'the CA has not completed the order yet', askAtMs });
+    await wait(askAtMs - nowMs(), null, { signal: stopped });
   }
-  throw new Error('the CA did not complete the request within two minutes');
 }
 
 async function authorise(context: OrderContext, url: string, served: Challenges): Promise<void> {
@@ -138,39 +153,84 @@ function buildCsr(
   );
 }
 
-export async function orderByAcme(
-  ports: ConnectorPorts,
-  openChallenges: OpenChallenges,
-  request: AcmeTerms,
+/** `current` is the certificate (PEM) to be replaced, if this CA issued it. */
+export type OrderByAcme = (
+  terms: AcmeTerms,
   stopped: AbortSignal,
-): Promise<ServerIdentity> {
-  const challenges = await openChallenges(request);
-  try {
-    const session = await openSession(ports, { ...request, url: request.directory }, request);
-    const context = { session, stopped };
-    const identifiers = request.names.map((value) => ({ type: 'dns', value }));
-    const orderResponse = await post(context, session.newOrder, { identifiers });
-    const url = parseResponse(httpsUrl, orderResponse.headers.location?.[0]);
-    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(orderResponse));
-    for (const authorization of authorizations) await authorise(context, authorization, challenges);
-    await pollUntilSettled(context, url, orderSchema);
-    const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const csr = Buffer.from(await buildCsr(request.names, key)).toString('base64url');
-    await post(context, finalize, { csr });
-    const { certificate, error } = await pollUntilSettled(context, url, orderSchema);
+  current: string | null,
+) => Promise<ServerIdentity>;
+
+/** An order for which the CA has our CSR. */
+interface FinalisedOrder {
+  readonly url: string;
+  readonly privateKey: KeyObject;
+}
+
+export function acmeOrderer(ports: ConnectorPorts, openChallenges: OpenChallenges): OrderByAcme {
+  const { nowMs } = ports;
+  /** By the ID of the terms. The next attempt collects the certificate of a slow CA instead of ordering another. */
+  const processing = new Map<string, FinalisedOrder>();
+
+  return async (terms, stopped, current) => {
+    const deadlineMs = nowMs() + ATTEMPT_MS;
+    const session = await openSession(ports, { ...terms, url: terms.directory }, terms);
+    const context = { session, stopped, nowMs, deadlineMs };
+    const order = processing.get(terms.id) ?? (await finaliseOrder(context, openChallenges, terms, current));
+    processing.delete(terms.id);
+    const { certificate, error } = await pollUntilSettled(context, order.url, orderSchema).catch((thrown) => {
+      if (thrown instanceof StillPending) processing.set(terms.id, order);
+      throw thrown;
+    });
     if (!certificate)
       throw new Error(
         `the CA did not issue a certificate: ${shortLine(error?.detail ?? 'no reason was given')}`,
       );
     const { bytes } = await post(context, certificate, null);
     // The CA's clock may be slightly ahead of ours.
-    const identity = identityIn([bytes], '', [key.privateKey], ports.nowMs() + CLOCK_SKEW_MS);
-    const missing = request.names.find((name) => identity.certificate.checkHost(name) === undefined);
+    const identity = identityIn([bytes], '', [order.privateKey], nowMs() + CLOCK_SKEW_MS);
+    const missing = terms.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the issued certificate does not cover ${missing}`);
     return identity;
+  };
+}
+
+async function finaliseOrder(
+  context: OrderContext,
+  openChallenges: OpenChallenges,
+  terms: AcmeTerms,
+  current: string | null,
+): Promise<FinalisedOrder> {
+  const challenges = await openChallenges(terms);
+  try {
+    const response = await placeOrder(context, terms.names, current);
+    const url = parseResponse(httpsUrl, response.headers.location?.[0]);
+    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(response));
+    for (const authorization of authorizations) await authorise(context, authorization, challenges);
+    await pollUntilSettled(context, url, orderSchema);
+    const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const csr = Buffer.from(await buildCsr(terms.names, key)).toString('base64url');
+    await post(context, finalize, { csr });
+    return { url, privateKey: key.privateKey };
   } finally {
     await challenges.close();
   }
+}
+
+async function placeOrder(
+  context: OrderContext,
+  names: readonly string[],
+  current: string | null,
+): Promise<HttpResponse> {
+  const { session } = context;
+  const identifiers = names.map((value) => ({ type: 'dns', value }));
+  const replaces = session.renewalInfo && current && certificateId(current);
+  if (replaces) {
+    // RFC 9773 §5. The CA rejects this if an earlier attempt, another account or other names are involved.
+    const reply = await session.post(session.newOrder, { identifiers, replaces });
+    if (reply.ok) return reply.answer;
+    if (reply.problem.askAtMs !== null) throw toAcmeError(reply.problem);
+  }
+  return post(context, session.newOrder, { identifiers });
 }
 
 /** The time before which the CA does not want another attempt, or 0. */

@@ -1,17 +1,25 @@
 /** Runs the ACME orders for this gateway's own certificates, and raises alerts for those that fail. */
 
 import { randomUUID } from 'node:crypto';
-import { type AcmeTerms, renewalTime, retryTime } from '#domain/admin/system/shared-certificates.ts';
+import { renewalTime, retryTime } from '#domain/admin/system/shared-certificates.ts';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { installCertificate, usesManagedFile } from './install-certificate.ts';
-import { type AcmeOrder, readAcmeOrder, retryAskedAt, saveAcmeOrder } from './order-by-acme.ts';
+import {
+  type AcmeOrder,
+  type OrderByAcme,
+  readAcmeOrder,
+  retryAskedAt,
+  saveAcmeOrder,
+} from './order-by-acme.ts';
+import type { RenewalAdvice } from './renewal-advice.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
-import type { ServerIdentity } from './uploaded-files.ts';
 
 export interface RenewalDeps extends RecordDeps {
   readonly nowMs: () => number;
-  order(terms: AcmeTerms, stopped: AbortSignal): Promise<ServerIdentity>;
+  readonly order: OrderByAcme;
+  readonly isAdvised: RenewalAdvice;
 }
 
 /** Also null if the operator has since configured other files in `sealgate.yaml`, or removed the server. */
@@ -20,6 +28,18 @@ export function activeOrder({ settings, layout }: RecordDeps, server: ServerName
   return order?.hasIssued && order.problem === '' && !usesManagedFile(settings, layout, server)
     ? null
     : order;
+}
+
+/** The certificate (PEM) that this order last obtained, if it is in use. */
+function issuedFor({ settings, layout }: RecordDeps, server: ServerName, order: AcmeOrder): string | null {
+  if (!order.hasIssued || !usesManagedFile(settings, layout, server)) return null;
+  return readTextIfExists(settings[server]?.tlsCertificate ?? '');
+}
+
+async function isDue(deps: RenewalDeps, server: ServerName, order: AcmeOrder): Promise<boolean> {
+  if (order.dueAtMs <= deps.nowMs()) return true;
+  const current = order.failures === 0 ? issuedFor(deps, server, order) : null;
+  return current !== null && deps.isAdvised(order, current);
 }
 
 async function run(
@@ -33,7 +53,7 @@ async function run(
   const isCurrent = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
   let saved = order;
   try {
-    const identity = await deps.order(order, stopped);
+    const identity = await deps.order(order, stopped, issuedFor(deps, server, order));
     if (!isCurrent()) return;
     const { validFromDate, validToDate } = identity.certificate;
     const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());
@@ -56,7 +76,8 @@ async function run(
 export async function renewDue(deps: RenewalDeps, stopped: AbortSignal): Promise<void> {
   for (const server of SERVERS) {
     const order = activeOrder(deps, server);
-    if (order && order.dueAtMs <= deps.nowMs() && !stopped.aborted) await run(deps, server, order, stopped);
+    if (order && !stopped.aborted && (await isDue(deps, server, order)))
+      await run(deps, server, order, stopped);
   }
 }
 

@@ -1,7 +1,6 @@
 /** Runs the ACME orders of the shared certificates. Every gateway polls; the one that records the attempt runs it. */
 import { randomUUID } from 'node:crypto';
 import {
-  type AcmeTerms,
   type OrderVersion,
   renewalTime,
   SHARED_CERTIFICATES_STREAM,
@@ -13,9 +12,9 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { SHARING_SERVERS, type SharingServer } from '#node/pki/tls/shared-certificate-file.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { retryAskedAt } from './order-by-acme.ts';
+import { type OrderByAcme, retryAskedAt } from './order-by-acme.ts';
+import type { RenewalAdvice } from './renewal-advice.ts';
 import { isKeyExposed, type SharedKeys } from './shared-keys.ts';
-import type { ServerIdentity } from './uploaded-files.ts';
 
 const ATTEMPT_MS_MAX = 10 * MINUTE_MS; // Ends before another gateway may begin.
 const YIELD_MS = MINUTE_MS; // After a failure the others go first: this gateway may be unable to reach the CA.
@@ -26,7 +25,8 @@ export interface SharedRenewalDeps extends Pick<ServiceDeps, 'log' | 'models' | 
   readonly ledger: Pick<ServiceDeps['ledger'], 'readStream' | 'append' | 'status'>;
   readonly gateway: string;
   readonly keys: Pick<SharedKeys, 'seal'>;
-  order(terms: AcmeTerms, stopped: AbortSignal): Promise<ServerIdentity>;
+  readonly order: OrderByAcme;
+  readonly isAdvised: RenewalAdvice;
 }
 
 /** A key that a removed gateway knows is replaced as soon as that gateway can no longer decrypt its successor. */
@@ -62,6 +62,16 @@ export function sharedRenewal(deps: SharedRenewalDeps): (stopped: AbortSignal) =
     return nowMs() < (sightings.get(server)?.atMs ?? 0) + ATTEMPT_MS_MAX;
   }
 
+  function issuedFor(server: SharingServer): string | null {
+    const { certificate } = models.sharedCertificates.of(server);
+    return certificate?.source === 'acme' ? certificate.chain : null;
+  }
+
+  async function isAdvised(server: SharingServer, order: SharedOrder): Promise<boolean> {
+    const current = order.failures === 0 ? issuedFor(server) : null;
+    return current !== null && (await ledger.status()).writable && deps.isAdvised(order, current);
+  }
+
   async function record(command: Command, reason: string): Promise<boolean> {
     const meta = { requestId: randomUUID(), actor: 'system', reason, atMs: command.at };
     const result = await execute(
@@ -86,6 +96,7 @@ export function sharedRenewal(deps: SharedRenewalDeps): (stopped: AbortSignal) =
       const identity = await deps.order(
         order,
         AbortSignal.any([stopped, AbortSignal.timeout(ATTEMPT_MS_MAX)]),
+        issuedFor(server),
       );
       const { validFromDate, validToDate } = identity.certificate;
       const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());
@@ -113,13 +124,8 @@ export function sharedRenewal(deps: SharedRenewalDeps): (stopped: AbortSignal) =
       await recordResult(server);
       const { order } = models.sharedCertificates.of(server);
       const yieldMs = order?.attempt?.gateway === gateway ? YIELD_MS : 0;
-      if (
-        !order ||
-        stopped.aborted ||
-        mayBeRunning(server, order) ||
-        !isDue(models, server, nowMs() - yieldMs)
-      )
-        continue;
+      if (!order || stopped.aborted || mayBeRunning(server, order)) continue;
+      if (!isDue(models, server, nowMs() - yieldMs) && !(await isAdvised(server, order))) continue;
       if (!(await ledger.status()).writable) return;
       await attempt(server, order, stopped);
       await recordResult(server);

@@ -1,14 +1,14 @@
 /** Assembles the feature: its service, alerts, background jobs, and the responses to other gateways. */
 
-import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type ChallengeDeps, challengeServer } from './challenge-server.ts';
 import { type SharedInstaller, sharedInstaller } from './install-shared.ts';
-import { orderByAcme } from './order-by-acme.ts';
+import { acmeOrderer } from './order-by-acme.ts';
 import { renewalAlerts, renewDue } from './renew-by-acme.ts';
 import { sharedRenewal } from './renew-shared.ts';
+import { renewalAdvice } from './renewal-advice.ts';
 import { serverCertificatesService } from './server-certificates-service.ts';
 import { sharedKeys } from './shared-keys.ts';
 import { sharedStatus } from './shared-status.ts';
@@ -20,14 +20,13 @@ export function serverCertificates(deps: ServiceDeps & ChallengeDeps & Connector
   const challenges = challengeServer(deps);
   const installer: SharedInstaller = sharedInstaller(deps, keys, () => status.reports());
   const status = sharedStatus(deps, installer);
-  const order = (terms: AcmeTerms, stopped: AbortSignal) =>
-    orderByAcme(deps, challenges.open, terms, stopped);
+  const acme = { order: acmeOrderer(deps, challenges.open), isAdvised: renewalAdvice(deps) };
   const alerts: AlertSource = async (nowMs) => [...renewalAlerts(deps), ...(await status.alerts(nowMs))];
   return {
     service: serverCertificatesService(deps, keys, status.reports),
     alerts,
-    renewOwn: (stopped: AbortSignal) => renewDue({ ...deps, order }, stopped),
-    renewShared: sharedRenewal({ ...deps, gateway: deps.settings.node, keys, order }),
+    renewOwn: (stopped: AbortSignal) => renewDue({ ...deps, ...acme }, stopped),
+    renewShared: sharedRenewal({ ...deps, gateway: deps.settings.node, keys, ...acme }),
     installShared: installer.poll,
     answer: (request: unknown) => challenges.answer(request) ?? status.answer(request),
     keyAuthorization: challenges.keyAuthorization,

@@ -1,6 +1,6 @@
 /** TLS server files as a CA supplies them, created by OpenSSL in a scratch folder. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -11,7 +11,7 @@ export interface ServerFiles {
 }
 
 /**
- * root.pem ▶ middle.pem ▶ server.pem, ending.pem (five days) and mail.pem (for S/MIME), all for gateway.example.org and
+ * root.pem ▶ middle.pem ▶ server.pem, ending.pem (its last five days) and mail.pem (for S/MIME), all for gateway.example.org and
  * server.key; root.pem ▶ local.pem for this machine. root.pem ▶ service.pem for mail.example.org and the RSA key
  * service.key. server.p12 and locked.key have the password "geheim".
  */
@@ -31,7 +31,18 @@ export function serverFiles(): ServerFiles {
         `-addext basicConstraints=CA:false -addext extendedKeyUsage=${use} -addext subjectAltName=${names}`,
     );
   issue('server', 'middle', 90, 'serverAuth', 'DNS:gateway.example.org');
-  issue('ending', 'middle', 5, 'serverAuth', 'DNS:gateway.example.org');
+  // Only `openssl ca` can backdate a certificate.
+  const config = ['[ca]', 'database=index', 'new_certs_dir=.', 'policy=any', 'copy_extensions=copy', '[any]'];
+  writeFileSync(join(cwd, 'ca.cnf'), [...config, 'commonName=supplied'].join('\n'));
+  writeFileSync(join(cwd, 'index'), '');
+  openssl(
+    'req -new -key server.key -subj /CN=ending -out ending.csr -addext extendedKeyUsage=serverAuth ' +
+      '-addext subjectAltName=DNS:gateway.example.org',
+  );
+  openssl(
+    'ca -batch -notext -config ca.cnf -name ca -rand_serial -md sha256 -cert middle.pem -keyfile middle.key ' +
+      '-startdate 20240101000000Z -days 5 -in ending.csr -out ending.pem',
+  );
   issue('mail', 'middle', 90, 'emailProtection', 'DNS:gateway.example.org');
   issue('local', 'root', 90, 'serverAuth', 'DNS:localhost,IP:127.0.0.1');
   openssl(

@@ -23,7 +23,7 @@ import { ReadModels } from '#projections/read-models.ts';
 const RUNNING = new AbortController().signal;
 
 async function pair() {
-  const state = { nowMs: 1000 * DAY_MS, writable: true, orders: [] as string[] };
+  const state = { nowMs: 1000 * DAY_MS, writable: true, orders: [] as string[], advised: '' };
   const events: StoredEvent[] = [];
   const models = new ReadModels();
   const ledger = {
@@ -52,7 +52,16 @@ async function pair() {
         log: pino({ level: 'silent' }),
         nowMs: () => state.nowMs + aheadMs,
       },
-      keys: { seal: async () => ({ sha256: name, removals: 0 }) as SharedCertificate },
+      keys: {
+        seal: async () =>
+          ({
+            sha256: name,
+            removals: 0,
+            source: 'acme',
+            chain: `${state.orders.length}`,
+          }) as SharedCertificate,
+      },
+      isAdvised: async (_, chain) => chain === state.advised,
       order() {
         state.orders.push(name);
         return order();
@@ -98,6 +107,15 @@ describe('the ACME order of a shared certificate', () => {
       await Promise.all(jobs.map((job) => job()));
       assert.equal(state.orders.length, orders);
     }
+  });
+
+  it('is run early, once, if the CA advises it', async () => {
+    const { state, gateway } = await pair();
+    const jobs = [gateway('a'), gateway('b')];
+    await jobs[0]!();
+    state.advised = '1';
+    for (let round = 0; round < 2; round++) await Promise.all(jobs.map((job) => job()));
+    assert.equal(state.orders.length, 2);
   });
 
   it('is taken over when its gateway has died', async () => {

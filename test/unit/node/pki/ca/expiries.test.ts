@@ -35,6 +35,16 @@ describe('the list of upcoming expiries', () => {
     assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
   });
 
+  it('warns about a short-lived TLS certificate only once its renewal is overdue', () => {
+    const warns = (lifetime: number, left: number): boolean => {
+      const endsAtMs = NOW + left * DAY;
+      const row = { what: 'server-file', id: null, name: 'web', endsAtMs } as const;
+      return expiringSoon([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
+    };
+    assert.deepEqual([warns(6, 6), warns(6, 1.9), warns(6, 0.9)], [false, false, true]);
+    assert.deepEqual([warns(398, 15), warns(398, 13)], [false, true]);
+  });
+
   it('omits a certificate that has a successor', () => {
     const rows = endings(
       certificateArrives('aa', until(5)),

@@ -1,0 +1,111 @@
+/** Ordering TLS certificates from a CA that is slow or asks for early renewal (RFC 8555 §7.5.1, RFC 9773). */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { pino } from 'pino';
+import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { acmeOrderer, retryAskedAt } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
+import {
+  certificateId,
+  renewalAdvice,
+} from '#node/admin/features/system/server-certificates/renewal-advice.ts';
+import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
+
+const CA = 'https://ca.example';
+/** RFC 9773, appendix A. */
+const PEM = new X509Certificate(
+  Buffer.from(
+    'MIIBQzCB66ADAgECAgUAh2VDITAKBggqhkjOPQQDAjAVMRMwEQYDVQQDEwpFeGFtcGxlIENBMCIYDzAwMDEwMTAxMDAwMDAwWhgPMDAwMTAxMDEwMDAwMDBaMBYxFDASBgNVBAMTC2V4YW1wbGUuY29tMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEeBZu7cbpAYNXZLbbh8rNIzuOoqOOtmxA1v7cRm//AwyMwWxyHz4zfwmBhcSrf47NUAFfqzLQ2PPQxdTXREYEnKMjMCEwHwYDVR0jBBgwFoAUaYhba4dGQEHhs3uEe6CuLN4ByNQwCgYIKoZIzj0EAwIDRwAwRAIge09+S5TZAlw5tgtiVvuERV6cT4mfutXIlwTb+FYN/8oCIClDsqBklhB9KAelFiYt9+6FDj3z4KGVelYM5MdsO3pK',
+    'base64',
+  ),
+).toString();
+const ID = 'aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE';
+const terms = {
+  id: 'one',
+  directory: `${CA}/directory`,
+  names: ['example.com'],
+  user: null,
+} as unknown as AcmeTerms;
+
+type Reply = [status: number, body: object, headers?: Record<string, string[]>];
+
+function stage(reply: (path: string, payload: string) => Reply) {
+  const state = { nowMs: 20_000 * DAY_MS, asked: [] as string[] };
+  const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
+  const names = ['newNonce', 'newAccount', 'newOrder', 'renewalInfo'];
+  const directory = Object.fromEntries(names.map((name) => [name, `${CA}/${name}`]));
+  const exchange = async ({ url, body }: { url: string; body?: Buffer }) => {
+    const path = url.slice(CA.length + 1);
+    const payload = body ? Buffer.from(JSON.parse(`${body}`).payload, 'base64url').toString() : '';
+    const isSetUp = ['directory', 'newNonce', 'newAccount'].includes(path);
+    if (!isSetUp) state.asked.push(path);
+    const [status, json, headers = {}] = isSetUp ? [200, directory] : reply(path, payload);
+    return { kind: 'ok', status, headers, bytes: Buffer.from(JSON.stringify(json)) };
+  };
+  const keys = { openToken: async () => Buffer.from(JSON.stringify(key)) };
+  const ports = { fetch: { exchange }, keys, nowMs: () => state.nowMs } as unknown as ConnectorPorts;
+  return { state, ports: { ...ports, log: pino({ level: 'silent' }) } };
+}
+
+describe('renewal information', () => {
+  const windowAt = (startMs: number) => ({
+    suggestedWindow: { start: new Date(startMs), end: new Date(startMs + HOUR_MS) },
+  });
+
+  it('identifies a certificate as the RFC does', () => assert.equal(certificateId(PEM), ID));
+
+  it('is polled as the CA asks, and followed at most twice a day', async () => {
+    let reply: Reply = [200, windowAt(20_060 * DAY_MS), { 'retry-after': ['7200'] }];
+    const { state, ports } = stage(() => reply);
+    const isAdvised = renewalAdvice(ports);
+    const after = (hours: number): Promise<boolean> => {
+      state.nowMs += hours * HOUR_MS;
+      return isAdvised(terms, PEM);
+    };
+    assert.equal(await after(0), false);
+    reply = [200, windowAt(19_999 * DAY_MS)];
+    assert.deepEqual([await after(1), state.asked], [false, [`renewalInfo/${ID}`]]);
+    assert.deepEqual([await after(1), await after(11), await after(1)], [true, false, true]);
+  });
+
+  it('is ignored if it is missing or invalid', async () => {
+    const { start, end } = windowAt(0).suggestedWindow;
+    const replies: Reply[] = [
+      [404, {}],
+      [200, { suggestedWindow: { start: end, end: start } }],
+    ];
+    for (const reply of replies) {
+      const { state, ports } = stage(() => reply);
+      const isAdvised = renewalAdvice(ports);
+      assert.deepEqual([await isAdvised(terms, PEM), await isAdvised(terms, PEM)], [false, false]);
+      assert.equal(state.asked.length, 1);
+    }
+  });
+});
+
+describe('an order', () => {
+  it('names the certificate that it replaces, and is continued later if the CA is slow', async () => {
+    const orders: unknown[] = [];
+    let status = 'ready';
+    const { state, ports } = stage((path, payload) => {
+      if (path === 'newOrder') orders.push(JSON.parse(payload).replaces);
+      if (payload.includes('replaces')) return [409, { type: 'urn:ietf:params:acme:error:alreadyReplaced' }];
+      if (path === 'finalize') status = 'processing';
+      const order = { status, authorizations: [], finalize: `${CA}/finalize`, error: { detail: 'CAA' } };
+      return [200, order, { location: [`${CA}/order`], 'retry-after': ['3600'] }];
+    });
+    const order = acmeOrderer(ports, async () => ({
+      add: async () => {},
+      problems: () => [],
+      close: async () => {},
+    }));
+    const attempt = () => order(terms, new AbortController().signal, PEM);
+    await assert.rejects(attempt(), (error) => retryAskedAt(error) === state.nowMs + HOUR_MS);
+    assert.deepEqual(orders, [ID, undefined]);
+    state.asked.length = 0;
+    status = 'invalid';
+    await assert.rejects(attempt(), /did not issue a certificate: CAA/);
+    assert.deepEqual(state.asked, ['order']);
+  });
+});
