@@ -87,14 +87,25 @@ export const KEY_ROWS = {
       trusted,
     })),
   externalIssuers: (models) =>
-    models.externalIssuing.issuers.map(({ domain, protocol, url, user, trust, account, identity }) => {
-      const contact = account && { contact: account.contact };
-      const digests = {
-        passwordMark: shortDigest(user?.password),
-        identityMark: shortDigest(identity?.certificate),
-      };
-      return { id: domain, protocol, url, user: user?.name ?? null, ...digests, trust, ...contact };
-    }),
+    models.externalIssuing.issuers.map(
+      ({ domain, protocol, url, user, trust, account, identity, secret, ...settings }) => {
+        const contact = account && { contact: account.contact };
+        const digests = {
+          passwordMark: shortDigest(user?.password ?? secret),
+          identityMark: shortDigest(identity?.certificate),
+        };
+        return {
+          id: domain,
+          protocol,
+          url,
+          user: user?.name ?? null,
+          ...digests,
+          trust,
+          ...contact,
+          ...settings,
+        };
+      },
+    ),
   externalRequests: (models) =>
     [...models.externalIssuing.requests].map(([address, request]) => ({
       id: address,

@@ -9,15 +9,17 @@ import { ALL_DOMAINS } from './certificate-profile.ts';
 
 export const EXTERNAL_ISSUERS_STREAM = 'external-issuers';
 
+/** Each has a connector in node/pki/ca/connectors/. */
+export const ISSUER_PROTOCOLS = ['est', 'acme', 'scep', 'swisssign', 'digicert'] as const;
+
 export interface ExternalIssuer extends ProtocolSettings, OrderPolicy {
   /** One of our mail domains, or `*` as the default. */
   readonly domain: string;
-  /** RFC 7030; RFC 8555 with RFC 8823. Each protocol has a connector in node/pki/ca/connectors/. */
-  readonly protocol: 'est' | 'acme';
-  /** The HTTPS base URL of the protocol's operations, or of the directory that lists them. */
+  readonly protocol: (typeof ISSUER_PROTOCOLS)[number];
+  /** The base URL of the protocol's operations, or of the directory that lists them. HTTPS, except for SCEP. */
   readonly url: string;
   /**
-   * HTTP Basic credentials or, for ACME, the key identifier and MAC key of the external account binding (RFC 8555
+   * The account with the CA. For ACME, the key identifier and MAC key of the external account binding (RFC 8555
    * §7.3.4). `password` is a sealed token that only the `keys` process can decrypt.
    */
   readonly user: { readonly name: string; readonly password: string } | null;
@@ -41,6 +43,8 @@ export interface ProtocolSettings {
   readonly fingerprint?: string | undefined;
   /** SCEP only: the NDES page from which `user` gets one-time challenge passwords. */
   readonly challengeUrl?: string | undefined;
+  /** SCEP only: selects the CA on a server that has several. */
+  readonly caName?: string | undefined;
 }
 
 /** For whom and how often certificates are ordered. Any of these requires schema 2. */
@@ -59,6 +63,7 @@ const SCHEMA_2_FIELDS = [
   'secret',
   'fingerprint',
   'challengeUrl',
+  'caName',
   'group',
   'ordersPerMonth',
   'whilePending',
@@ -112,9 +117,14 @@ export const externalIssuersDecider: Decider<
       return accept({ type: 'ExternalIssuerRemoved', domain, ...(group !== undefined && { group }), at });
     }
     const { url, trust, protocol, account } = command;
-    // Requests carry the password and the user's name, so HTTPS is required.
-    const isValidUrl = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
+    // Requests carry the password and the user's name, so HTTPS is required. SCEP encrypts them itself.
+    const scheme = /^(https?):\/\/[^\s/?#@]+\/[^\s?#]*$/.exec(url)?.[1];
+    const isValidUrl =
+      url.length <= URL_CHARACTERS_MAX && (scheme === 'https' || (scheme === 'http' && protocol === 'scep'));
     if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
+    // Older gateways know only EST and ACME. These fields put the other protocols into schema 2.
+    if (protocol !== 'est' && protocol !== 'acme' && !(command.product ?? command.fingerprint))
+      return refuse('malformed');
     if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
     const issuer = issuerOf(command);
     if (known && JSON.stringify(issuerOf(known)) === JSON.stringify(issuer)) return accept();

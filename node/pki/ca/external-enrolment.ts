@@ -22,6 +22,7 @@ import {
   requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -36,13 +37,13 @@ import {
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { updatedSmimeKeys } from './certified-keys.ts';
-import type { ConnectorPorts } from './connectors/connector.ts';
+import type { EnrolmentPorts } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
 import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
 import { makePersonRequest } from './person-csr.ts';
 
-export interface IssuerPorts extends ConnectorPorts, CaPorts {
-  readonly keys: CaPorts['keys'] & ConnectorPorts['keys'];
+export interface IssuerPorts extends EnrolmentPorts, CaPorts {
+  readonly keys: CaPorts['keys'] & EnrolmentPorts['keys'];
   readonly models: ReadModels;
   /** Resolves once the read models have caught up with the log. */
   readonly seen: () => Promise<void>;
@@ -98,7 +99,8 @@ export async function requestFromIssuer(
     address,
     commonName: person.name,
     request: fromBase64Url(request),
-    renews: (await renewable(ports, renews, address)) !== null,
+    keyId: pending.keyId,
+    previous: await renewable(ports, renews, address),
     resume,
   });
   const at = ports.nowMs();
@@ -159,7 +161,8 @@ async function createRequest(
   else {
     const old = await renewable(ports, certificateOf(state), address);
     const algorithm = (await CONNECTORS[issuer.protocol].wantedKey?.(ports, issuer)) ?? undefined;
-    const expected = { address, name, subject: old?.subject.der, algorithm };
+    const { requiresRsa } = CONNECTORS[issuer.protocol];
+    const expected = { address, name, subject: old?.certificate.subject.der, algorithm, requiresRsa };
     const created = await makePersonRequest(ports, settings, expected, meta);
     if (created.kind === 'refused') return created;
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
@@ -179,14 +182,15 @@ async function renewable(
   { ledger }: IssuerPorts,
   sha256: string | null,
   address: string,
-): Promise<X509Certificate | null> {
+): Promise<DecryptionKey | null> {
   if (sha256 === null) return null;
   const known = await loadState(ledger, certificateDecider, certificateStream(sha256));
   if (known.status !== 'known') return null; // Revoked: nothing to renew.
   const certificate = readCertificate(fromBase64Url(known.facts.der));
   const [name, ...others] = certificate.extensions.subjectAltName;
   const isSame = others.length === 0 && name?.kind === 'rfc822' && name.value === address;
-  return isSame ? certificate : null;
+  const { keyId } = known.facts;
+  return isSame && keyId !== null ? { keyId, certificate } : null;
 }
 
 async function activateCertificate(ports: IssuerPorts, address: string, meta: CommandMeta): Promise<void> {

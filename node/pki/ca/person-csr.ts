@@ -55,6 +55,7 @@ export async function makePersonRequest(
     readonly name: string;
     readonly subject?: Der | undefined;
     readonly algorithm?: KeyAlgorithm | undefined;
+    readonly requiresRsa?: boolean | undefined;
   },
   meta: CommandMeta,
 ): Promise<
@@ -68,7 +69,9 @@ export async function makePersonRequest(
   const enrol = { type: 'EnrolPerson', address, name: person.name, language, at: meta.atMs } as const;
   const enrolled = await execute(ports.ledger, personDecider, personStream(address), enrol, meta);
   if (enrolled.kind === 'refused') return enrolled;
-  const algorithm = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
+  const wanted = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
+  const algorithm: KeyAlgorithm =
+    person.requiresRsa && wanted.type !== 'rsa' ? { type: 'rsa', bits: 3072 } : wanted;
   const keyMeta = metaForStep(meta, 'key');
   const key = await generateKey(ports, algorithm, { kind: 'person', address }, 'both', keyMeta);
   const request = await writeCertificateRequest(

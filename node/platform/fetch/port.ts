@@ -103,7 +103,7 @@ export interface PostRequest extends UrlRequest {
 }
 
 export interface ExchangeRequest extends UrlRequest {
-  readonly method: 'GET' | 'HEAD' | 'POST';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT';
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | undefined;

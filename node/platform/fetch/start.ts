@@ -53,7 +53,7 @@ const headers = z.record(
 const postRequest = urlRequest.extend({ body, headers });
 
 const exchangeRequest = urlRequest.extend({
-  method: z.enum(['GET', 'HEAD', 'POST']),
+  method: z.enum(['GET', 'HEAD', 'POST', 'PUT']),
   headers,
   body: body.optional(),
   holdsOff: z.boolean().optional(),

@@ -40,6 +40,7 @@ const INSTALLED = {
   'samba-ad-provision': '/usr/share/samba/setup/ad-schema',
   'samba-dsdb-modules': '/usr/share/doc/samba-dsdb-modules',
   'samba-vfs-modules': '/usr/share/doc/samba-vfs-modules',
+  scep: '/usr/bin/scepserver',
   slapd: '/usr/sbin/slapd',
   softhsm2: 'softhsm2-util',
   sq: 'sq',

@@ -43,6 +43,7 @@ const PEERS = [
   'rclone',
   'rsyslog',
   'rsyslog-gnutls',
+  'scep',
   'slapd',
   'squid',
   'swaks',

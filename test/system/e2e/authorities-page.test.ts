@@ -104,7 +104,7 @@ describe('the internal CA page', () => {
     await page.getByRole('button', { name: 'Connect CA' }).click();
     // Not the reason field below it, or the fields above would be out of sight on a phone.
     await page.getByRole('dialog').locator('input[type=url]:focus').waitFor();
-    await page.getByLabel('EST server URL').fill('https://ca.example/.well-known/est/mail');
+    await page.getByLabel('Server URL').fill('https://ca.example/.well-known/est/mail');
     await page.getByLabel('Username').fill('gateway');
     await page.getByRole('textbox', { name: 'Password' }).fill('correct horse');
     await page.getByLabel('Reason').fill('contract 12');
@@ -129,6 +129,28 @@ describe('the internal CA page', () => {
     await stage.accessible('connect a CA by ACME');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByText('https://acme.example/directory').waitFor();
+  });
+
+  it('connects a commercial CA with a product from the connection test', async () => {
+    await page.getByRole('button', { name: 'Connect CA' }).click();
+    await page.getByRole('combobox', { name: 'Protocol' }).click();
+    await page.getByRole('option', { name: 'SCEP' }).click();
+    await page.getByLabel('CA fingerprint').waitFor();
+    await stage.accessible('connect a CA by SCEP');
+    await stage.shot('connect a CA by SCEP');
+    await page.getByRole('combobox', { name: 'Protocol' }).click();
+    await page.getByRole('option', { name: 'DigiCert' }).click();
+    await page.getByRole('textbox', { name: 'API key' }).fill('BQ7KEY');
+    await page.getByRole('button', { name: 'Test connection' }).click();
+    await page.getByText('The CA accepted the API key.').waitFor();
+    await stage.shot('connect DigiCert');
+    await page.getByRole('combobox', { name: 'Product' }).click();
+    await page.getByRole('option', { name: 'Secure Email for Individual' }).click();
+    await page.getByLabel('Reason').fill('contract 14');
+    await stage.accessible('connect DigiCert');
+    await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+    await page.getByText('https://www.digicert.com').waitFor();
+    await page.getByText('Product: secure_email_mailbox').waitFor();
   });
 
   it('reissues all certificates, with progress and a pause', async () => {

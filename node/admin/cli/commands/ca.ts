@@ -1,11 +1,23 @@
 /** `sealgate ca`: the gateway's own certificate authorities, external ones that issue for it, and those seen in signed mail. */
 
 import { writeFileSync } from 'node:fs';
+import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
-import { arg, type Commands, command, option, reason, required } from '../core/command.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  flag,
+  need,
+  option,
+  optionName,
+  reason,
+  reasonRequired,
+  required,
+} from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
-import { formatDate, formatTime, singleLines, table, writePrivate } from '../core/output.ts';
+import { formatDate, formatTime, printable, singleLines, table, writePrivate } from '../core/output.ts';
 import { base64File, oneOf, out, passwordFile, serverCaFile, unchecked, valueType } from '../core/values.ts';
 
 const domain = arg("DOMAIN|'*'");
@@ -165,6 +177,7 @@ export const commands: Commands = {
           protocol: (r) => r.protocol,
           server: (r) => r.url,
           user: (r) => r.user,
+          product: (r) => r.product ?? null,
           certificates: (r) => r.issued,
           pending: (r) => r.waiting,
         }),
@@ -180,23 +193,50 @@ export const commands: Commands = {
 
   'ca connect': command({
     summary: "Let an external CA issue the certificates of a domain's users",
-    details: 'With acme, you agree to the terms of the CA.',
+    details:
+      'With acme, swisssign or digicert, you agree to the terms of the CA, which may charge for each certificate.',
     args: { domain, url: arg('URL') },
     options: {
-      protocol: option(oneOf(['est', 'acme']), 'Enrolment protocol', 'est'),
+      protocol: option(oneOf(ISSUER_PROTOCOLS), 'Enrolment protocol', 'est'),
       user: option('NAME', 'User name; with acme, the key identifier of your account'),
-      passwordFile: option(passwordFile, 'File that contains the password or account key'),
+      passwordFile: option(passwordFile, 'File that contains the password, API key or challenge password'),
+      product: option('ID', 'Product to order from SwissSign or DigiCert'),
+      organisationId: option('ID', 'Validated organisation in DigiCert CertCentral'),
+      fingerprint: option('SHA256', "Fingerprint of a SCEP server's CA certificate"),
+      caName: option('NAME', 'CA to use, if a SCEP server has several'),
+      challengeUrl: option('URL', 'NDES page from which --user gets one-time challenge passwords'),
       contact: option('ADDRESS', 'Contact address for the CA'),
       identity: option(
         valueType('FILE', (path) => readPemFile(path)),
         'Client certificate and key for an EST server',
       ),
       caFile: serverCaFile,
-      reason,
+      dryRun: flag(
+        "Only test the connection, and list the CA's products or fingerprints; not for est or acme",
+      ),
+      reason: reasonRequired('unless --dry-run is given'),
     },
-    async run({ api, print }, { passwordFile: password, caFile: trust, ...input }) {
-      await api.issuers.set.mutate({ ...input, password, trust });
+    async run({ api, print }, { passwordFile: password, caFile: trust, dryRun, reason, ...input }) {
+      if (dryRun) {
+        const result = await api.issuers.test.mutate({ ...input, password, trust });
+        const { problem, choices } = result;
+        print(
+          result,
+          problem === null
+            ? 'the CA responded; nothing was saved or ordered'
+            : `failed: ${printable(problem)}`,
+          choices.length > 0 &&
+            table(choices, {
+              option: (r) => `--${optionName(r.setting)}`,
+              value: (r) => r.id,
+              name: (r) => r.name,
+            }),
+        );
+        return problem === null;
+      }
+      await api.issuers.set.mutate({ ...input, password, trust, reason: need(reason, 'reason') });
       print({ domain: input.domain }, 'done; test it with: sealgate keys request ADDRESS --send');
+      return true;
     },
   }),
 

@@ -48,8 +48,10 @@ function signedAttributes(request: SignRequest, contentType: string, messageDige
     contentType === OID.data ? DATA_TYPE : attribute(OID.contentType, oid(contentType)),
     attribute(OID.messageDigest, octetString(messageDigest)),
     attribute(OID.signingTime, time(request.signingTimeMs)),
-    capabilitiesAttribute(),
-    attribute(OID.signingCertificateV2, signingCertificateV2(request.certificate)),
+    ...(request.attributes ?? [
+      capabilitiesAttribute(),
+      attribute(OID.signingCertificateV2, signingCertificateV2(request.certificate)),
+    ]),
   ];
   if (request.encryptionCertificate !== null) {
     // RFC 8551 §2.5.3: [0] IssuerAndSerialNumber
@@ -77,6 +79,8 @@ export interface SignRequest {
   readonly encryptionCertificate: X509Certificate | null;
   /** What is signed; a MIME entity is `OID.data`, the default. */
   readonly contentType?: string;
+  /** Signed attributes for another protocol, instead of those of S/MIME. */
+  readonly attributes?: readonly Der[];
   /** Returns a time stamp over the signature value (RFC 3161 appendix A), or null to omit it. */
   readonly stamp?: (signature: Uint8Array) => Promise<Uint8Array | null>;
 }

@@ -95,7 +95,7 @@ function readSignedAttributes(element: BerElement): SignedAttributes {
  * The single value of each attribute. A duplicate attribute is an error; one with several values is ignored unless it
  * must be single-valued.
  */
-function attributeValues(element: BerElement): Map<string, BerElement> {
+export function attributeValues(element: BerElement): Map<string, BerElement> {
   const found = new Map<string, BerElement>();
   const attributes = element.children();
   for (let count = 0; !attributes.atEnd; count++) {

@@ -96,6 +96,8 @@ export interface SignerReport {
   /** The certificate that the signer names for replies, if it was included. */
   readonly encryptionCertificate: X509Certificate | null;
   readonly signature: Uint8Array;
+  /** DER, SET OF. */
+  readonly signedAttributes: Uint8Array | null;
   /** Unverified time stamps over `signature` (node/formats/crypto/time-stamp/). */
   readonly timeStamps: readonly Uint8Array[];
 }
@@ -133,6 +135,7 @@ export function verifySigner(verification: SignerCheck): SignerReport {
     capabilities: signer.signed?.capabilities ?? null,
     encryptionCertificate: verification.encryptionCertificate,
     signature: signer.signature,
+    signedAttributes: signer.signed?.tbs ?? null,
     timeStamps: signer.timeStamps,
   };
 }

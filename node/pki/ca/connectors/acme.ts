@@ -75,7 +75,7 @@ function addressOf(input: string): string | null {
   return url.href;
 }
 
-export const acme: Connector = { addressOf, ask };
+export const acme: Connector = { settings: { user: 'optional' }, addressOf, ask };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   const { session, enrolment } = attempt;

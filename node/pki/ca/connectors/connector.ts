@@ -6,7 +6,8 @@
  * Errors: never rejects for server or network errors; rejects if `keys` does.
  */
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
-import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import type { ExternalIssuer, ProtocolSettings } from '#domain/pki/certificates/external-issuers.ts';
+import type { DecryptionKey, UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
@@ -20,6 +21,11 @@ export interface ConnectorPorts {
   readonly nowMs: () => number;
 }
 
+/** SCEP also signs and decrypts with the user's keys. */
+export interface EnrolmentPorts extends ConnectorPorts {
+  readonly keys: Pick<KeysPort, 'openToken' | 'sign'> & UnwrapPort;
+}
+
 export interface EnrolmentRequest {
   /** The user's canonical address. */
   readonly address: string;
@@ -30,8 +36,10 @@ export interface EnrolmentRequest {
   readonly surname?: string | undefined;
   /** PKCS#10, DER. Identical on every retry, so it also identifies the order. */
   readonly request: Uint8Array;
-  /** The user already has a certificate from an external issuer with the same names as the request. */
-  readonly renews: boolean;
+  /** The key of `request`. */
+  readonly keyId: string;
+  /** The user's certificate from this issuer, if it has the same names as the request. */
+  readonly previous: DecryptionKey | null;
   /** From the last `later` response. Empty on the first attempt. */
   readonly resume: string;
 }
@@ -50,18 +58,37 @@ export type IssuerResponse =
   /** No request can succeed now: no connection, a wrong password or a server error. `askAtMs` is the server's retry time. */
   | { readonly kind: 'failed'; readonly why: string; readonly askAtMs?: number };
 
+export type IssuerFailure = Extract<IssuerResponse, { kind: 'refused' | 'failed' }>;
+
 export type RevocationResponse =
   /** Also if the certificate was already revoked. */
   | { readonly kind: 'revoked' }
   /** `refused` is final; `failed` is worth retrying. */
-  | Extract<IssuerResponse, { kind: 'refused' | 'failed' }>;
+  | IssuerFailure;
+
+/** The settings whose possible values a connection test can list. */
+export const LISTED_SETTINGS = ['product', 'organisationId', 'fingerprint'] as const;
+export type ListedSetting = (typeof LISTED_SETTINGS)[number];
+
+export interface Connected {
+  readonly kind: 'connected';
+  readonly choices: Partial<Record<ListedSetting, readonly { readonly id: string; readonly name: string }[]>>;
+}
 
 export interface Connector {
+  /** The settings that apply to this protocol. */
+  readonly settings: Readonly<Partial<Record<keyof ProtocolSettings | 'user', 'required' | 'optional'>>>;
+  /** Checks the settings that are present. Returns a sentence for the operator, or null. */
+  problemWith?(issuer: ExternalIssuer): string | null;
+  /** Contacts the CA without ordering anything. Listed settings may still be missing. */
+  test?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Connected | IssuerFailure>;
+  /** The protocol works only with RSA keys, of any size. */
+  readonly requiresRsa?: true;
   /** Normalises the server URL that an operator entered for `ExternalIssuer.url`. Returns null if it is invalid. */
   addressOf(input: string): string | null;
   /** The key algorithm that the CA requires, or null if it does not say. */
   wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
-  ask(ports: ConnectorPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
+  ask(ports: EnrolmentPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
   /** Absent if the protocol has no revocation. Idempotent. */
   revoke?(
     ports: ConnectorPorts,

@@ -2,6 +2,15 @@
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { acme } from './acme.ts';
 import type { Connector } from './connector.ts';
+import { digicert } from './digicert.ts';
 import { est } from './est.ts';
+import { scep } from './scep.ts';
+import { swisssign } from './swisssign.ts';
 
-export const CONNECTORS: Readonly<Record<ExternalIssuer['protocol'], Connector>> = { acme, est };
+export const CONNECTORS: Readonly<Record<ExternalIssuer['protocol'], Connector>> = {
+  acme,
+  digicert,
+  est,
+  scep,
+  swisssign,
+};

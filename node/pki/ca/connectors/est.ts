@@ -57,12 +57,12 @@ const DEFAULT_RETRY_MS = 3_600_000; // For a server that omits the mandatory Ret
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
-const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume }) => {
+const ask: Connector['ask'] = async (ports, issuer, { request, previous, resume }) => {
   const exchange = await httpExchange(ports, issuer);
   const enrol = async (operation: string) =>
     parseResponse(await exchange(operation, request), operation, ports, exchange);
   if (resume !== '') return enrol(resume);
-  if (renews) {
+  if (previous) {
     // Many servers re-enrol only clients that present the old certificate in TLS, so fall back to a first enrolment.
     const renewed = await enrol('simplereenroll');
     if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
@@ -109,7 +109,7 @@ function addressOf(input: string): string | null {
   return `${url.origin}${path || '/.well-known/est'}`;
 }
 
-export const est: Connector = { addressOf, wantedKey, ask };
+export const est: Connector = { settings: { user: 'optional' }, addressOf, wantedKey, ask };
 
 async function parseResponse(
   result: ExchangeResult,

@@ -1,6 +1,6 @@
 /** External CAs that issue user certificates automatically. */
 
-import { FileInput, Group, PasswordInput, Select, Stack, TextInput } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,9 +15,8 @@ import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
 import { SigningRequest } from '../signing-request.tsx';
-import { DomainSelect } from './domain-select.tsx';
+import { IssuerDialog } from './issuer-dialog.tsx';
 
 export function IssuersCard() {
   const { t } = useTranslation();
@@ -102,6 +101,7 @@ function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly child
     <div>
       <RowTitle>{domain === '*' ? t('profiles.all') : domain}</RowTitle>
       <LongText>{url}</LongText>
+      {row.product && <LongText>{`${t('issuers.field.product')}: ${row.product}`}</LongText>}
       <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
       {identityUntilMs !== null && (
         <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs) })}</Caption>
@@ -128,100 +128,4 @@ function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
   }
   const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs) : '';
   return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
-}
-
-interface DialogProps {
-  /** Null for a new issuer. */
-  readonly row: IssuerRow | null;
-  onClose(): void;
-}
-
-/** Connects an external CA to a mail domain, or edits the connection. */
-function IssuerDialog({ row, onClose }: DialogProps) {
-  const { t } = useTranslation();
-  const form = useForm({
-    domain: row?.domain ?? '*',
-    protocol: (row?.protocol ?? 'est') as IssuerRow['protocol'],
-    contact: row?.contact ?? '',
-    url: row?.url ?? '',
-    user: row?.user ?? '',
-    password: '',
-    file: null as File | null,
-    identity: null as File | null,
-  });
-  const { domain, protocol, contact, url, user, password, file, identity } = form.values;
-  const isAcme = protocol === 'acme';
-  return (
-    <ReasonDialog
-      title={t('issuers.connect')}
-      explanation={t(isAcme ? 'issuers.acmeText' : 'issuers.dialogText')}
-      action={t('issuers.save')}
-      blocked={url.trim() === ''}
-      onClose={onClose}
-      onConfirm={async (reason) =>
-        api.issuers.set.mutate({
-          domain,
-          protocol,
-          url: url.trim(),
-          contact: (isAcme && contact.trim()) || null,
-          ...(!isAcme && identity && { identity: await identity.text() }),
-          user: user.trim() || null,
-          ...(password !== '' && { password }),
-          trust: file ? await file.text() : (row?.trust ?? null),
-          reason,
-        })
-      }
-      invalidates={[['issuers']]}
-    >
-      <DomainSelect {...form.field('domain')} disabled={row !== null} />
-      <Select
-        label={t('issuers.field.protocol')}
-        {...form.field('protocol')}
-        data={[
-          { value: 'est', label: 'EST' },
-          { value: 'acme', label: 'ACME' },
-        ]}
-      />
-      <TextInput
-        type="url"
-        data-autofocus
-        label={t(isAcme ? 'issuers.field.directory' : 'issuers.field.url')}
-        placeholder={`https://ca.example.com/${isAcme ? 'directory' : '.well-known/est'}`}
-        {...form.field('url')}
-        required
-      />
-      <TextInput
-        label={t(isAcme ? 'issuers.field.binding' : 'timeStamps.field.user')}
-        {...form.field('user')}
-        autoComplete="off"
-      />
-      {user.trim() !== '' && (
-        <PasswordInput
-          label={t(isAcme ? 'issuers.field.macKey' : 'timeStamps.field.password')}
-          description={row?.user ? t('timeStamps.keepsPassword') : undefined}
-          {...form.field('password')}
-          autoComplete="new-password"
-        />
-      )}
-      {isAcme && <TextInput type="email" label={t('issuers.field.contact')} {...form.field('contact')} />}
-      {!isAcme && (
-        <FileInput
-          label={t('issuers.field.identity')}
-          description={row?.identityUntilMs ? t('issuers.keepsIdentity') : undefined}
-          placeholder={t('timeStamps.choose')}
-          accept=".pem"
-          {...form.field('identity')}
-          clearable
-        />
-      )}
-      <FileInput
-        label={t('issuers.field.trust')}
-        description={t(row?.trust ? 'timeStamps.keepsTrusted' : 'issuers.trustHelp')}
-        placeholder={t('timeStamps.choose')}
-        accept=".pem,.crt,.cer"
-        {...form.field('file')}
-        clearable
-      />
-    </ReasonDialog>
-  );
 }

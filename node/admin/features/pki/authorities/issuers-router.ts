@@ -1,28 +1,38 @@
 /** Procedures for external CAs that issue our users' certificates automatically. */
 import { z } from 'zod';
+import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
 import { change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
 
 const domain = line(253).min(1);
 
+const settings = {
+  domain,
+  protocol: z.enum(ISSUER_PROTOCOLS),
+  url: line(500).min(1),
+  user: line(200).min(1).nullable().default(null),
+  password: z.string().min(1).max(500).optional(),
+  contact: line(320).min(3).nullable().default(null),
+  identity: z.string().max(100_000).nullish(),
+  trust: z.string().max(100_000).nullable().default(null),
+  product: line(100).min(1).optional(),
+  organisationId: line(100).min(1).optional(),
+  fingerprint: line(200).min(1).optional(),
+  challengeUrl: line(500).min(1).optional(),
+  caName: line(100).min(1).optional(),
+};
+
 export const issuersRouter = router({
   list: readAuthorities.query(({ ctx }) => ctx.services.issuers.list()),
 
   set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(
-      z.strictObject({
-        domain,
-        protocol: z.enum(['est', 'acme']),
-        url: line(500).min(1),
-        user: line(200).min(1).nullable().default(null),
-        password: z.string().min(1).max(500).optional(),
-        contact: line(320).min(3).nullable().default(null),
-        identity: z.string().max(100_000).nullish(),
-        trust: z.string().max(100_000).nullable().default(null),
-        reason,
-      }),
-    )
+    .input(z.strictObject({ ...settings, reason }))
     .mutation(forwardTo((services) => services.issuers.set)),
+
+  /** Changes nothing, but is a mutation because it signs in to the CA. */
+  test: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject(settings))
+    .mutation(({ ctx, input }) => ctx.services.issuers.test(input)),
 
   remove: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))

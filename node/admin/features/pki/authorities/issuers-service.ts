@@ -1,19 +1,17 @@
-/** Reads external CAs from the read models and changes them through their decider. Passwords are encrypted by `keys`. */
+/** Reads external CAs from the read models and changes them through their decider. */
 
-import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import {
-  type AcmeAccount,
   EXTERNAL_ISSUERS_STREAM,
   type ExternalIssuer,
   externalIssuersDecider,
   issuerOfAddress,
-  type TlsIdentity,
+  type ProtocolSettings,
 } from '#domain/pki/certificates/external-issuers.ts';
 import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   awaitReadModels,
   perform,
@@ -21,14 +19,17 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
+import { LISTED_SETTINGS, type ListedSetting, shortLine } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { type IssuerSettings, issuerFrom, SETTING_NAMES } from './issuer-settings.ts';
 
-export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
+export interface IssuerRow
+  extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'>,
+    Omit<ProtocolSettings, 'secret'> {
   readonly user: string | null;
   /** For ACME, the contact address registered with the CA. */
   readonly contact: string | null;
@@ -44,20 +45,21 @@ export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 
   readonly moreProblems?: number;
 }
 
-export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
-  readonly user: string | null;
-  /** If absent, this user's stored password for this server is kept. */
-  readonly password?: string | undefined;
-  /** ACME only. */
-  readonly contact: string | null;
-  /** EST only: the TLS client certificate and private key (PEM). If absent, the one stored for this server is kept. */
-  readonly identity?: string | null | undefined;
+/** The result of a connection test. */
+export interface IssuerTest {
+  /** Null if the CA responded and offers everything that the settings name. */
+  readonly problem: string | null;
+  /** The values that the CA offers for `product`, `organisationId` and `fingerprint`. */
+  readonly choices: readonly {
+    readonly setting: ListedSetting;
+    readonly id: string;
+    readonly name: string;
+  }[];
 }
 
 export type IssuerOutcome = Exclude<EnrolmentResult, { kind: 'not-possible' }>;
 
 const PROBLEMS_MAX = 20;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
@@ -66,76 +68,20 @@ interface Deps extends ServiceDeps {
 export type IssuersService = ReturnType<typeof issuersService>;
 
 export function issuersService(deps: Deps) {
-  const { models, keys } = deps;
+  const { models } = deps;
   const { externalIssuing } = models;
-
-  async function userOf(
-    { domain, user, password }: IssuerChange,
-    url: string,
-  ): Promise<ExternalIssuer['user']> {
-    if (user === null) return null;
-    if (password === undefined) {
-      // Reuse a password only for the server it was entered for, so that it never leaks to another.
-      const known = issuerAt(domain, url);
-      if (known?.user?.name === user) return known.user;
-      throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
-    }
-    return { name: user, password: await sealedSecret(password) };
-  }
-
-  const issuerAt = (domain: string, url: string): ExternalIssuer | undefined =>
-    externalIssuing.issuers.find((item) => item.domain === domain && item.url === url);
-
-  const sealedSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
-
-  /** Keeps the account key, because pending orders belong to it. */
-  async function accountOf({ domain, contact }: IssuerChange, url: string): Promise<AcmeAccount> {
-    const known = issuerAt(domain, url)?.account;
-    if (known) return { ...known, contact };
-    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    return { contact, key: await sealedSecret(JSON.stringify(privateKey.export({ format: 'jwk' }))) };
-  }
-
-  async function identityOf({ domain, identity }: IssuerChange, url: string): Promise<TlsIdentity | null> {
-    if (identity === undefined) return issuerAt(domain, url)?.identity ?? null;
-    if (identity === null) return null;
-    const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
-    if (!keyMatches(certificate, identity)) {
-      const text = 'The file must contain a certificate and its unencrypted private key in PEM format.';
-      throw new AdminRefusal('malformed', text);
-    }
-    return { certificate, key: await sealedSecret(identity.replace(CERTIFICATE, '')) };
-  }
 
   return {
     list: async (): Promise<readonly IssuerRow[]> =>
       externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
-    async set(change: IssuerChange, by: Actor) {
-      const { domain, protocol, trust } = change;
+    async set(change: IssuerSettings, by: Actor) {
+      const { domain } = change;
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
-      const url = CONNECTORS[protocol].addressOf(change.url);
-      if (url === null) {
-        throw new AdminRefusal(
-          'malformed',
-          'The URL must begin with https:// and must not contain a password.',
-        );
-      }
-      if (trust !== null && !hasCertificate(trust)) {
-        throw new AdminRefusal('malformed', 'The CA file contains no certificate.');
-      }
-      if (change.contact !== null && protocol !== 'acme') {
-        throw new AdminRefusal('malformed', 'A contact address applies only to ACME servers.');
-      }
-      const identity = protocol === 'est' ? await identityOf(change, url) : null;
-      const command = {
-        type: 'SetExternalIssuer' as const,
-        ...{ domain, protocol, url, trust },
-        user: await userOf(change, url),
-        ...(protocol === 'acme' && { account: await accountOf(change, url) }),
-        ...(identity && { identity }),
-      };
+      const command = { type: 'SetExternalIssuer' as const, ...(await issuerFrom(deps, change)) };
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
+    /** Records and orders nothing. The issuer need not be saved yet. */
+    test: (settings: IssuerSettings): Promise<IssuerTest> => testIssuer(deps, settings),
     async remove({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'RemoveExternalIssuer', domain } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
@@ -161,8 +107,35 @@ export function issuersService(deps: Deps) {
   };
 }
 
+async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerTest> {
+  // The test lists these settings, so they need not be valid yet.
+  const { product, organisationId, ...account } = settings;
+  const issuer = await issuerFrom(deps, account, LISTED_SETTINGS);
+  const result = await CONNECTORS[issuer.protocol].test?.(deps, issuer).catch(throwRefusal);
+  if (!result) {
+    const text = `There is no connection test for ${issuer.protocol}. Request a certificate instead.`;
+    throw new AdminRefusal('not-allowed', text);
+  }
+  if (result.kind !== 'connected') return { problem: result.why, choices: [] };
+  const choices = LISTED_SETTINGS.flatMap((setting) =>
+    (result.choices[setting] ?? []).map(({ id, name }) => ({
+      setting,
+      id: shortLine(id),
+      name: shortLine(name),
+    })),
+  );
+  const chosen = { product, organisationId, fingerprint: issuer.fingerprint };
+  const unknown = LISTED_SETTINGS.find(
+    (setting) =>
+      chosen[setting] && !choices.some((item) => item.setting === setting && item.id === chosen[setting]),
+  );
+  const problem = unknown ? `the CA does not offer the ${SETTING_NAMES[unknown]} ${chosen[unknown]}` : null;
+  return { problem, choices };
+}
+
 function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   const { domain, protocol, url, trust, user, account, identity } = issuer;
+  const { product, organisationId, fingerprint, challengeUrl, caName } = issuer;
   const { issuers, requests } = models.externalIssuing;
   const issuerRequests = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
   const problems = issuerRequests.flatMap(([address, request]) => {
@@ -178,6 +151,7 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     protocol,
     url,
     trust,
+    ...{ product, organisationId, fingerprint, challengeUrl, caName },
     user: user?.name ?? null,
     contact: account?.contact ?? null,
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
@@ -195,13 +169,3 @@ function problemOf(request: ExternalRequest): string {
   const problem = readOrder(request.resume)?.problem;
   return problem === undefined ? '' : `the address validation message was not accepted: ${problem}`;
 }
-
-function keyMatches(certificate: string, key: string): boolean {
-  try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return false;
-  }
-}
-
-const hasCertificate = (pem: string): boolean => certificatesInFile(Buffer.from(pem)).length > 0;

@@ -7,12 +7,16 @@ export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => vo
   const rows = new Map<string, IssuerRow>();
   return {
     list: async () => [...rows.values()],
-    async set({ domain, protocol, url, user, trust, contact }, by) {
+    async set({ domain, protocol, url, user, trust, contact, product }, by) {
       const refused = { address: 'eve@example.org', why: 'unknown in the directory' };
       const counts = { identityUntilMs: null, issued: 12, waiting: 1, problems: [refused] };
-      rows.set(domain, { domain, protocol, url, user, trust, contact, ...counts });
+      rows.set(domain, { domain, protocol, url, user, trust, contact, product, ...counts });
       done(`issuer of ${domain}`, by);
     },
+    test: async () => ({
+      problem: null,
+      choices: [{ setting: 'product', id: 'secure_email_mailbox', name: 'Secure Email for Individual' }],
+    }),
     async remove({ domain }, by) {
       rows.delete(domain);
       done(`no issuer of ${domain}`, by);

@@ -59,6 +59,17 @@ describe('an external issuer', () => {
     assert.deepEqual(issuers(set(), { type: 'RemoveExternalIssuer', domain: '*', at: 2 })[0], []);
   });
 
+  it('needs schema 2 only if older gateways cannot use it', () => {
+    const schemaOf = (fields: Partial<SetIssuer>) => {
+      const decision = externalIssuersDecider.decide(set(fields), []);
+      return decision.kind === 'accepted' ? externalIssuersDecider.schemaOf?.(decision.events[0]!) : null;
+    };
+    assert.equal(schemaOf({ product: undefined, group: undefined }), 1);
+    assert.equal(schemaOf({ protocol: 'swisssign', product: 'pma-1' }), 2);
+    assert.equal(schemaOf({ protocol: 'scep', url: 'http://ca.example/scep', fingerprint: 'ab' }), 2);
+    assert.equal(schemaOf({ protocol: 'swisssign' }), null);
+  });
+
   it('is rejected if its password would be sent unencrypted, or is missing', () => {
     for (const wrong of ['http://ca.example/est', 'https://a:b@ca.example/est', 'https://ca.example/?a']) {
       const decision = externalIssuersDecider.decide(set({ url: wrong }), []);

@@ -50,6 +50,9 @@ external-issuers:
       &issuer { domain: "*", protocol: est, url: u, user: { name: us, password: SECRET1 }, trust: null }
   - ExternalIssuerSet: &issuer2 { <<: *issuer, user: { name: us, password: SECRET2 } }
   - ExternalIssuerSet: { <<: *issuer2, identity: { certificate: PEM, key: SECRET } }
+  - ExternalIssuerSet: &issuer3 { <<: *issuer, protocol: digicert, user: null, product: a, secret: SECRET1 }
+  - ExternalIssuerSet: &issuer4 { <<: *issuer3, secret: SECRET2 }
+  - ExternalIssuerSet: { <<: *issuer4, product: b }
   - ExternalIssuerRemoved: { domain: "*" }
 external-request/a@x.example:
   - ExternallyRequested: &request { keyId: k, request: MAA, issuer: u }

@@ -1,0 +1,188 @@
+/** Connects an external CA to a mail domain, or edits the connection. */
+
+import { FileInput, PasswordInput, Select, TextInput } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { IssuerRow } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LongText } from '../../../components/text.tsx';
+import { useForm } from '../../../components/use-form.ts';
+import { DomainSelect } from './domain-select.tsx';
+
+type Protocol = IssuerRow['protocol'];
+type Setting = 'product' | 'organisationId' | 'fingerprint' | 'caName' | 'challengeUrl';
+
+/** `url` is the default for a vendor, and otherwise an example. */
+const PROTOCOLS: Record<Protocol, { label: string; url: string; isVendor?: true; settings: Setting[] }> = {
+  est: { label: 'EST', url: 'https://ca.example.com/.well-known/est', settings: [] },
+  acme: { label: 'ACME', url: 'https://ca.example.com/directory', settings: [] },
+  scep: {
+    label: 'SCEP (AD CS, EJBCA)',
+    url: 'https://ca.example.com/certsrv/mscep/mscep.dll',
+    settings: ['fingerprint', 'caName', 'challengeUrl'],
+  },
+  swisssign: {
+    label: 'SwissSign',
+    url: 'https://api.ra.swisssign.ch',
+    isVendor: true,
+    settings: ['product'],
+  },
+  digicert: {
+    label: 'DigiCert',
+    url: 'https://www.digicert.com',
+    isVendor: true,
+    settings: ['product', 'organisationId'],
+  },
+};
+
+interface DialogProps {
+  /** Null for a new issuer. */
+  readonly row: IssuerRow | null;
+  onClose(): void;
+}
+
+export function IssuerDialog({ row, onClose }: DialogProps) {
+  const { t } = useTranslation();
+  const [isTested, setTested] = useState(false);
+  const form = useForm(
+    {
+      domain: row?.domain ?? '*',
+      protocol: row?.protocol ?? ('est' as Protocol),
+      contact: row?.contact ?? '',
+      url: row?.url ?? '',
+      user: row?.user ?? '',
+      password: '',
+      product: row?.product ?? '',
+      organisationId: row?.organisationId ?? '',
+      fingerprint: row?.fingerprint ?? '',
+      caName: row?.caName ?? '',
+      challengeUrl: row?.challengeUrl ?? '',
+      file: null as File | null,
+      identity: null as File | null,
+    },
+    () => setTested(false),
+  );
+  const { values } = form;
+  const { domain, protocol, password, file, identity } = values;
+  const { settings, isVendor } = PROTOCOLS[protocol];
+  const isAcme = protocol === 'acme';
+  const url = values.url.trim();
+  const hasUser = protocol === 'scep' ? values.challengeUrl.trim() !== '' : protocol !== 'digicert';
+  const user = (hasUser && values.user.trim()) || null;
+  const input = async () => ({
+    ...{ domain, protocol, url, user },
+    ...Object.fromEntries(settings.map((setting) => [setting, values[setting].trim() || undefined])),
+    contact: (isAcme && values.contact.trim()) || null,
+    ...(protocol === 'est' && identity && { identity: await identity.text() }),
+    ...(password !== '' && { password }),
+    trust: file ? await file.text() : (row?.trust ?? null),
+  });
+  const test = useMutation({
+    mutationFn: async () => api.issuers.test.mutate(await input()),
+    onSuccess: () => setTested(true),
+  });
+  const choicesFor = (setting: Setting) =>
+    test.data?.choices.filter((item) => item.setting === setting) ?? [];
+  const problem = test.data?.problem;
+  const secretLabel = isVendor ? 'apiKey' : isAcme ? 'macKey' : hasUser ? 'password' : 'challenge';
+  return (
+    <ReasonDialog
+      title={t('issuers.connect')}
+      explanation={t(`issuers.about.${isVendor ? 'vendor' : (protocol as 'est' | 'acme' | 'scep')}`)}
+      action={t('issuers.save')}
+      blocked={url === ''}
+      onClose={onClose}
+      onConfirm={async (reason) => api.issuers.set.mutate({ ...(await input()), reason })}
+      invalidates={[['issuers']]}
+    >
+      <DomainSelect {...form.field('domain')} disabled={row !== null} />
+      <Select
+        label={t('issuers.field.protocol')}
+        value={protocol}
+        allowDeselect={false}
+        onChange={(value) => {
+          const next = PROTOCOLS[value as Protocol];
+          form.setValues({ protocol: value as Protocol, password: '', product: '' });
+          if (next.isVendor || isVendor) form.setValues({ url: next.isVendor ? next.url : '' });
+          test.reset();
+        }}
+        data={Object.entries(PROTOCOLS).map(([value, { label }]) => ({ value, label }))}
+      />
+      <TextInput
+        type="url"
+        data-autofocus
+        label={t(isAcme ? 'issuers.field.directory' : 'issuers.field.url')}
+        placeholder={PROTOCOLS[protocol].url}
+        {...form.field('url')}
+        required
+      />
+      {protocol === 'scep' && <TextInput label={t('issuers.field.caName')} {...form.field('caName')} />}
+      {protocol === 'scep' && (
+        <TextInput type="url" label={t('issuers.field.challengeUrl')} {...form.field('challengeUrl')} />
+      )}
+      {hasUser && (
+        <TextInput
+          label={t(isAcme ? 'issuers.field.binding' : 'issuers.field.user')}
+          {...form.field('user')}
+          autoComplete="off"
+        />
+      )}
+      {(user !== null || settings.length > 0) && (
+        <PasswordInput
+          label={t(`issuers.field.${secretLabel}`)}
+          description={row ? t('issuers.keepsSecret') : undefined}
+          {...form.field('password')}
+          autoComplete="new-password"
+        />
+      )}
+      {isAcme && <TextInput type="email" label={t('issuers.field.contact')} {...form.field('contact')} />}
+      {protocol === 'est' && (
+        <FileInput
+          label={t('issuers.field.identity')}
+          description={row?.identityUntilMs ? t('issuers.keepsIdentity') : undefined}
+          placeholder={t('timeStamps.choose')}
+          accept=".pem"
+          {...form.field('identity')}
+          clearable
+        />
+      )}
+      <FileInput
+        label={t('issuers.field.trust')}
+        description={t(row?.trust ? 'timeStamps.keepsTrusted' : 'issuers.trustHelp')}
+        placeholder={t('timeStamps.choose')}
+        accept=".pem,.crt,.cer"
+        {...form.field('file')}
+        clearable
+      />
+      {protocol === 'scep' && (
+        <TextInput label={t('issuers.field.fingerprint')} {...form.field('fingerprint')} required />
+      )}
+      {settings.length > 0 && (
+        <SecondaryButton loading={test.isPending} disabled={url === ''} onClick={() => test.mutate()}>
+          {t('issuers.test.action')}
+        </SecondaryButton>
+      )}
+      <ErrorNotice error={test.error} />
+      {isTested && problem && <Notice tone="bad">{t('issuers.test.failed', { why: problem })}</Notice>}
+      {isTested && problem === null && (
+        <Notice tone="calm">{t(isVendor ? 'issuers.test.signedIn' : 'issuers.test.reached')}</Notice>
+      )}
+      {/* Not selectable: the fingerprint must come from the CA's operator, not from the network. */}
+      {choicesFor('fingerprint').map(({ id, name }) => (
+        <LongText key={id}>{`${name}: ${id}`}</LongText>
+      ))}
+      {isVendor &&
+        settings.map((setting) => {
+          const label = t(`issuers.field.${setting}`);
+          const data = choicesFor(setting).map(({ id, name }) => ({ value: id, label: name }));
+          if (data.length === 0) return <TextInput key={setting} label={label} {...form.field(setting)} />;
+          const onChange = (value: string | null): void => form.setValues({ [setting]: value ?? '' });
+          return <Select key={setting} {...{ label, data, onChange }} value={values[setting]} />;
+        })}
+    </ReasonDialog>
+  );
+}

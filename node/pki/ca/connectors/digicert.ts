@@ -1,0 +1,196 @@
+/**
+ * DigiCert's Secure Email products, through the CertCentral Services API (dev.digicert.com). `url` ends in
+ * `/services/v2`, and `secret` is the API key.
+ *
+ * Before ordering, the address's latest orders are searched for the CSR, so a retry never buys a second certificate.
+ */
+import { z } from 'zod';
+import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import type {
+  Connector,
+  ConnectorPorts,
+  EnrolmentRequest,
+  HttpResponse,
+  IssuerResponse,
+} from './connector.ts';
+import { shortLine } from './connector.ts';
+import { personalName } from './personal-name.ts';
+import { attempt, httpsUrl, jsonOf, jsonOrNull, openSecret, Stopped, send } from './session.ts';
+
+const MAILBOX = 'secure_email_mailbox';
+const SPONSOR = 'secure_email_sponsor';
+const PRODUCTS: readonly string[] = [MAILBOX, SPONSOR, 'secure_email_organization'];
+
+const POLL_MS = 30_000;
+const SEARCHED_ORDERS_MAX = 20;
+
+/** The statuses of an order that will never yield a usable certificate. */
+const ENDED: readonly string[] = ['rejected', 'revoked', 'canceled', 'expired'];
+const REASONS: readonly RevocationReason[] = [
+  'keyCompromise',
+  'affiliationChanged',
+  'superseded',
+  'cessationOfOperation',
+];
+
+const id = z.number().int();
+const orderSchema = z.object({
+  id,
+  status: z.string(),
+  certificate: z.object({ id: id.nullish(), csr: z.string().nullish() }).nullish(),
+  requests: z.array(z.object({ type: z.string().nullish(), status: z.string().nullish() })).nullish(),
+});
+type Order = z.infer<typeof orderSchema>;
+
+// Empty lists may be omitted, so `page` shows that the response is a list at all.
+const ordersSchema = z.union([
+  z.object({ orders: z.array(z.object({ id, status: z.string() })) }),
+  z.object({ orders: z.null().optional(), page: z.object({ total: z.literal(0) }) }),
+]);
+const productsSchema = z.object({ products: z.array(z.object({ name_id: z.string(), name: z.string() })) });
+const organisationsSchema = z.object({
+  organizations: z.array(z.object({ id, name: z.string() })).nullish(),
+});
+const errorSchema = z.object({ errors: z.array(z.object({ code: z.string(), message: z.string() })) });
+
+/** Stops unless the call succeeds. `rejection` is what status 400 or 404 means for this call. */
+type Call = (
+  method: 'GET' | 'POST' | 'PUT',
+  path: string,
+  options?: { readonly body?: object; readonly rejection?: 'refused' },
+) => Promise<HttpResponse>;
+
+async function client(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Call> {
+  const key = (await openSecret(ports, issuer.secret as string)).trim();
+  if (!/^[\x21-\x7e]+$/.test(key)) throw new Stopped('failed', 'the API key contains invalid characters');
+  const headers = { 'x-dc-devkey': key, 'content-type': 'application/json' };
+  return async (method, path, { body, rejection } = {}) => {
+    const json = body && Buffer.from(JSON.stringify(body));
+    const response = await send(ports, issuer, { method, url: `${issuer.url}/${path}`, headers, body: json });
+    const { status } = response;
+    if (status >= 200 && status < 300) return response;
+    const errors = jsonOrNull(response, errorSchema)?.errors ?? [];
+    if (status === 401 || errors.some(({ code }) => code.includes('invalid_api_key')))
+      throw new Stopped('failed', 'DigiCert rejected the API key');
+    const why = shortLine(errors.map(({ code, message }) => `${message} (${code})`).join('; '));
+    const kind = ((status === 400 || status === 404) && rejection) || 'failed';
+    throw new Stopped(kind, why || `the server returned HTTP status ${status}`);
+  };
+}
+
+/** `name` is the order's ID or its certificate's serial number. */
+const readOrder = async (call: Call, name: string | number, rejection?: 'refused'): Promise<Order> =>
+  jsonOf(await call('GET', `order/certificate/${name}`, rejection && { rejection }), orderSchema);
+
+async function findOrder(call: Call, { address, request }: EnrolmentRequest): Promise<Order | null> {
+  const query = new URLSearchParams({
+    'filters[search]': address,
+    sort: '-date_created',
+    limit: String(SEARCHED_ORDERS_MAX),
+  });
+  const { orders } = jsonOf(await call('GET', `order/certificate?${query}`), ordersSchema);
+  const csr = Buffer.from(request).toString('base64');
+  for (const listed of orders ?? []) {
+    if (ENDED.includes(listed.status)) continue;
+    const order = await readOrder(call, listed.id);
+    if (order.certificate?.csr?.replace(/\s/g, '').includes(csr)) return order;
+  }
+  return null;
+}
+
+async function placeOrder(call: Call, issuer: ExternalIssuer, person: EnrolmentRequest): Promise<Order> {
+  const { product, organisationId } = issuer;
+  const name = product === SPONSOR ? personalName(person) : null;
+  const body = {
+    certificate: {
+      emails: [person.address],
+      csr: requestPem(person.request),
+      signature_hash: 'sha256',
+      usage_designation: { primary_usage: 'dual_use' },
+      ...(product !== MAILBOX && { common_name_indicator: name ? 'given_name_surname' : 'email_address' }),
+      ...(name && { individual: { first_name: name.givenName, last_name: name.surname } }),
+    },
+    ...(organisationId !== undefined && { organization: { id: Number(organisationId) } }),
+    order_validity: { years: 1 },
+    auto_renew: 0, // It would be paid for, and have the old key.
+    skip_approval: true,
+  };
+  const placed = await call('POST', `order/certificate/${product}`, { body, rejection: 'refused' });
+  return readOrder(call, jsonOf(placed, z.object({ id })).id);
+}
+
+async function outcomeOf(call: Call, order: Order, nowMs: number): Promise<IssuerResponse> {
+  const { status, certificate } = order;
+  if (ENDED.includes(status)) return { kind: 'refused', why: `order ${order.id} has the status "${status}"` };
+  if (status !== 'issued' || !certificate?.id)
+    return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: String(order.id) };
+  const { bytes } = await call('GET', `certificate/${certificate.id}/download/format/pem_all`);
+  const certificates = certificatesInFile(bytes).map(({ der }) => der);
+  if (certificates.length === 0) return { kind: 'failed', why: 'the download contains no certificate' };
+  return { kind: 'issued', certificates };
+}
+
+const AWAITS_APPROVAL = {
+  kind: 'failed',
+  why: 'an administrator must approve the revocation in CertCentral',
+} as const;
+
+export const digicert: Connector = {
+  settings: { secret: 'required', product: 'required', organisationId: 'optional' },
+
+  problemWith({ product, organisationId }) {
+    if (product !== undefined && !PRODUCTS.includes(product))
+      return `The product must be one of: ${PRODUCTS.join(', ')}.`;
+    if (organisationId === undefined)
+      return (product ?? MAILBOX) === MAILBOX ? null : 'This product requires an organisation ID.';
+    return /^\d{1,15}$/.test(organisationId) ? null : 'The organisation ID must be a number.';
+  },
+
+  addressOf(input) {
+    const url = httpsUrl(input);
+    return url && `${url.origin}${url.pathname === '/' ? '/services/v2' : url.pathname}`;
+  },
+
+  ask: (ports, issuer, person) =>
+    attempt(async () => {
+      const call = await client(ports, issuer);
+      const order =
+        person.resume === ''
+          ? ((await findOrder(call, person)) ?? (await placeOrder(call, issuer, person)))
+          : await readOrder(call, person.resume, 'refused');
+      return outcomeOf(call, order, ports.nowMs());
+    }),
+
+  revoke: (ports, issuer, { certificate, reason }) =>
+    attempt(async () => {
+      const call = await client(ports, issuer);
+      const order = await readOrder(call, certificate.serial.toUpperCase(), 'refused');
+      if (order.status === 'revoked') return { kind: 'revoked' };
+      if (order.requests?.some(({ type, status }) => type === 'revoke' && status === 'pending'))
+        return AWAITS_APPROVAL;
+      const body = { skip_approval: true, ...(REASONS.includes(reason) && { revocation_reason: reason }) };
+      const response = await call('PUT', `order/certificate/${order.id}/revoke`, {
+        body,
+        rejection: 'refused',
+      });
+      const isPending = jsonOrNull(response, z.object({ status: z.literal('pending') })) !== null;
+      return isPending ? AWAITS_APPROVAL : { kind: 'revoked' };
+    }),
+
+  test: (ports, issuer) =>
+    attempt(async () => {
+      const call = await client(ports, issuer);
+      const { products } = jsonOf(await call('GET', 'product'), productsSchema);
+      const { organizations } = jsonOf(await call('GET', 'organization'), organisationsSchema);
+      const choices = {
+        product: products.flatMap(({ name_id, name }) =>
+          PRODUCTS.includes(name_id) ? { id: name_id, name } : [],
+        ),
+        organisationId: (organizations ?? []).map((item) => ({ id: String(item.id), name: item.name })),
+      };
+      return { kind: 'connected', choices };
+    }),
+};

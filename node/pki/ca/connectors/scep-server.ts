@@ -1,0 +1,93 @@
+/** What a SCEP server publishes without authentication: its capabilities and its certificates (RFC 8894 §3.5, §4.2). */
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import type { ConnectorPorts, HttpResponse } from './connector.ts';
+import { Stopped, send, textOf } from './session.ts';
+
+export interface ScepServer {
+  /** In lower case. */
+  readonly capabilities: ReadonlySet<string>;
+  /** The pinned certificate and all that descend from it. Any of them may sign responses. */
+  readonly trusted: readonly X509Certificate[];
+  /** The CAs among `trusted`, and their root if it is above the pinned certificate. */
+  readonly chain: readonly X509Certificate[];
+  /** The certificate to encrypt requests to. */
+  readonly recipient: X509Certificate;
+  /** The name of the CA that issues. */
+  readonly issuerName: Uint8Array;
+}
+
+/** §4.1. `message` defaults to the CA's name, which EJBCA needs. */
+export function scepGet(
+  ports: ConnectorPorts,
+  issuer: ExternalIssuer,
+  operation: string,
+  message = issuer.caName,
+): Promise<HttpResponse> {
+  const query = message === undefined ? '' : `&message=${encodeURIComponent(message)}`;
+  return send(ports, issuer, {
+    method: 'GET',
+    url: `${issuer.url}?operation=${operation}${query}`,
+    headers: {},
+  });
+}
+
+/** Unverified. */
+export async function offeredCertificates(
+  ports: ConnectorPorts,
+  issuer: ExternalIssuer,
+): Promise<X509Certificate[]> {
+  const response = await scepGet(ports, issuer, 'GetCACert');
+  const offered = response.status === 200 ? certificatesInFile(response.bytes) : [];
+  if (offered.length > 0) return offered;
+  const why = `no SCEP server found at this URL, or it does not know the CA name (HTTP status ${response.status})`;
+  throw new Stopped('failed', why);
+}
+
+/** Stops unless the certificates match the pinned fingerprint. */
+export async function verifyServer(
+  ports: ConnectorPorts,
+  issuer: ExternalIssuer,
+  offered: readonly X509Certificate[],
+): Promise<ScepServer> {
+  const trusted = offered.filter((item) => item.sha256 === issuer.fingerprint && isCa(item)).slice(0, 1);
+  if (trusted.length === 0) {
+    const why =
+      "the server's CA certificate does not have the configured fingerprint; it may have been renewed";
+    throw new Stopped('failed', why);
+  }
+  for (const parent of trusted) {
+    if (isCa(parent))
+      trusted.push(...offered.filter((item) => !trusted.includes(item) && issued(parent, item)));
+  }
+  const authorities = trusted.filter(isCa);
+  // Anything else above the pinned certificate could be forged.
+  const roots = offered.filter(
+    (item) => issued(item, item) && !trusted.includes(item) && authorities.some((ca) => issued(item, ca)),
+  );
+  const atMs = ports.nowMs();
+  const agents = trusted.filter((item) => !isCa(item));
+  // NDES has one RA certificate for signing and one for encryption. Without an RA, the lowest CA decrypts.
+  const candidates = agents.filter(({ extensions }) => extensions.keyUsage?.has('keyEncipherment') ?? true);
+  const recipient = (candidates.length > 0 ? candidates : authorities.slice(-1)).find(
+    ({ notAfterMs }) => notAfterMs >= atMs,
+  );
+  if (!recipient) throw new Stopped('failed', "the server's RA or CA certificate has expired");
+  const key = recipient.publicKey;
+  if (key?.asymmetricKeyType !== 'rsa' || keyStrength(key).strength === 'forbidden')
+    throw new Stopped('failed', "the server's RA or CA certificate has no usable RSA key");
+  const response = await scepGet(ports, issuer, 'GetCACaps');
+  return {
+    capabilities: new Set(response.status === 200 ? textOf(response).toLowerCase().split(/\s+/) : []),
+    trusted,
+    chain: [...authorities, ...roots],
+    recipient,
+    issuerName: (isCa(recipient) ? recipient.subject : recipient.issuer).der,
+  };
+}
+
+export const issued = (parent: X509Certificate, child: X509Certificate): boolean =>
+  child.issuer.key === parent.subject.key && child.isSignedBy(parent);

@@ -1,0 +1,214 @@
+/**
+ * Simple Certificate Enrolment Protocol (RFC 8894), as Microsoft NDES and EJBCA offer it. Messages are signed and
+ * encrypted, and the CA is pinned by `fingerprint`, so `url` may be plain HTTP. SCEP has no revocation.
+ */
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { encodeDer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
+import {
+  type PkiRequest,
+  readCertRep,
+  SCEP_SCHEME,
+  selfSignedIdentity,
+  transactionFor,
+  writePkiMessage,
+} from '#node/formats/crypto/scep/pki-message.ts';
+import { extension, usageBits } from '#node/formats/crypto/x509/certificate-content.ts';
+import { requestedIdentity, writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
+import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import type {
+  Connector,
+  EnrolmentPorts,
+  EnrolmentRequest,
+  HttpResponse,
+  IssuerResponse,
+} from './connector.ts';
+import { shortLine } from './connector.ts';
+import { ndesPassword } from './ndes-password.ts';
+import { issued, offeredCertificates, type ScepServer, scepGet, verifyServer } from './scep-server.ts';
+import { attempt, httpsUrl, openSecret, Stopped, send } from './session.ts';
+
+const POLL_MS = 60_000; // Someone has to approve the request.
+
+/** §3.2.1.4 */
+const FAILURES: ReadonlyMap<string, string> = new Map([
+  ['0', 'the CA does not accept AES-128 with SHA-256 (badAlg)'],
+  ['1', 'the CA could not verify the request or its challenge password (badMessageCheck)'],
+  ['2', 'the CA denied the request; check the challenge password and the certificate template (badRequest)'],
+  ['3', 'the clocks of the gateway and the CA differ too much (badTime)'],
+  ['4', 'the CA does not know the request (badCertId)'],
+]);
+
+interface Enrolment {
+  readonly ports: EnrolmentPorts;
+  readonly issuer: ExternalIssuer;
+  readonly server: ScepServer;
+  readonly person: EnrolmentRequest;
+}
+
+const signerFor =
+  ({ keys }: EnrolmentPorts, keyId: string): Signer =>
+  (scheme, tbs) =>
+    keys.sign({ keyId, scheme, tbs });
+
+async function enrol(enrolment: Enrolment): Promise<IssuerResponse> {
+  const { ports, issuer, server, person } = enrolment;
+  const { keyId, previous, resume } = person;
+  const requested = requestedIdentity(person.request);
+  const newKey = async (): Promise<DecryptionKey> => ({
+    keyId,
+    certificate: await selfSignedIdentity(requested, ports.nowMs(), signerFor(ports, keyId)),
+  });
+  if (resume !== '') {
+    const names = encodeDer(sequence(server.issuerName, requested.subject));
+    return exchange(enrolment, 'CertPoll', names, (resume === 'RenewalReq' && previous) || (await newKey()));
+  }
+  const staticPassword = issuer.secret && (await openSecret(ports, issuer.secret));
+  if (previous && canRenew(enrolment, previous)) {
+    // Some servers advertise renewal and then reject it, so fall back to a first enrolment.
+    const csr = await requestWith(enrolment, staticPassword);
+    const renewed = await attempt(() => exchange(enrolment, 'RenewalReq', csr, previous));
+    if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
+  }
+  const { challengeUrl } = issuer;
+  const password = challengeUrl ? await ndesPassword(ports, issuer, challengeUrl) : staticPassword;
+  return exchange(enrolment, 'PKCSReq', await requestWith(enrolment, password), await newKey());
+}
+
+const canRenew = ({ ports, server }: Enrolment, { certificate }: DecryptionKey): boolean =>
+  server.capabilities.has('renewal') &&
+  certificate.notAfterMs > ports.nowMs() &&
+  certificate.publicKey?.asymmetricKeyType === 'rsa';
+
+/** The stored CSR is signed again, because the log must not contain the password. NDES selects its template by key usage. */
+function requestWith(
+  { ports, person }: Enrolment,
+  challengePassword: string | undefined,
+): Promise<Uint8Array> {
+  const extensions = [
+    extension(OID.subjectAltName, sequence(mailboxName(person.address))),
+    extension(OID.keyUsage, usageBits('digitalSignature', 'keyEncipherment'), 'critical'),
+    extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
+  ];
+  const request = { ...requestedIdentity(person.request), extensions, challengePassword };
+  return writeCertificateRequest(request, SCEP_SCHEME, signerFor(ports, person.keyId));
+}
+
+/** `key` signs the request and decrypts the response. */
+async function exchange(
+  enrolment: Enrolment,
+  type: PkiRequest['type'],
+  content: Uint8Array,
+  key: DecryptionKey,
+): Promise<IssuerResponse> {
+  const { ports, server, person } = enrolment;
+  const transaction = transactionFor(requestedIdentity(person.request).publicKey);
+  const signer = { certificate: key.certificate, sign: signerFor(ports, key.keyId), atMs: ports.nowMs() };
+  const message = await writePkiMessage({
+    type,
+    content,
+    transaction,
+    recipient: server.recipient,
+    ...signer,
+  });
+  const { status, bytes } = await pkiOperation(enrolment, message);
+  if (status !== 200) {
+    // EJBCA rejects some requests with an HTTP status instead of a SCEP message.
+    const isRejected = status === 400 || status === 401 || status === 403;
+    const why = `the SCEP server returned HTTP status ${status}; its log has the reason`;
+    return { kind: isRejected ? 'refused' : 'failed', why };
+  }
+  const response = readCertRep(bytes, transaction, server.trusted);
+  switch (response.status) {
+    case 'invalid':
+      return { kind: 'failed', why: `the server's response ${response.why}` };
+    case 'pending':
+      return { kind: 'later', askAtMs: ports.nowMs() + POLL_MS, resume: person.resume || type };
+    case 'failure': {
+      const cause = FAILURES.get(response.failInfo) ?? 'the CA denied the request';
+      return { kind: 'refused', why: response.text ? `${cause}: ${shortLine(response.text)}` : cause };
+    }
+    case 'success':
+      return issuedCertificates(enrolment, response.envelope, key);
+  }
+}
+
+/** §4.3 */
+function pkiOperation({ ports, issuer, server }: Enrolment, body: Buffer): Promise<HttpResponse> {
+  if (!server.capabilities.has('postpkioperation') && !server.capabilities.has('scepstandard'))
+    return scepGet(ports, issuer, 'PKIOperation', body.toString('base64'));
+  const headers = { 'content-type': 'application/x-pki-message' };
+  return send(ports, issuer, { method: 'POST', url: `${issuer.url}?operation=PKIOperation`, headers, body });
+}
+
+async function issuedCertificates(
+  { ports, server }: Enrolment,
+  envelope: Uint8Array,
+  key: DecryptionKey,
+): Promise<IssuerResponse> {
+  const chunks: Uint8Array[] = [];
+  const { outcome } = await openEnvelope({
+    cms: () => [envelope],
+    keys: [key],
+    port: ports.keys,
+    onContent: (chunk) => void chunks.push(Buffer.from(chunk)),
+    weakCiphers: ['3des', 'des'], // Servers still use them, and the content is public.
+  });
+  if (outcome !== 'opened') return { kind: 'failed', why: "the server's response could not be decrypted" };
+  const leaves = certificatesInFile(Buffer.concat(chunks)).filter(
+    (item) => !isCa(item) && server.chain.some((ca) => issued(ca, item)),
+  );
+  if (leaves.length === 0)
+    return { kind: 'refused', why: 'the response has no certificate from the pinned CA' };
+  return { kind: 'issued', certificates: [...leaves, ...server.chain].map(({ der }) => der) };
+}
+
+export const scep: Connector = {
+  settings: {
+    fingerprint: 'required',
+    secret: 'optional',
+    challengeUrl: 'optional',
+    user: 'optional',
+    caName: 'optional',
+  },
+  requiresRsa: true, // §3.1: the response is encrypted to the key.
+
+  problemWith({ fingerprint, challengeUrl, user }) {
+    if (fingerprint !== undefined && !/^[0-9a-f]{64}$/.test(fingerprint))
+      return 'The fingerprint must be SHA-256: 64 hexadecimal digits.';
+    if ((challengeUrl === undefined) !== (user === null))
+      return 'One-time passwords require both the NDES password URL and a user name.';
+    if (challengeUrl === undefined || httpsUrl(challengeUrl)) return null;
+    return 'The NDES password URL must begin with https:// and must not contain a password.';
+  },
+
+  addressOf(input) {
+    const url = URL.parse(input.trim());
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password) return null;
+    return `${url.origin}${url.pathname}`;
+  },
+
+  ask: (ports, issuer, person) =>
+    attempt(async () => {
+      const server = await verifyServer(ports, issuer, await offeredCertificates(ports, issuer));
+      return enrol({ ports, issuer, server, person });
+    }),
+
+  test: (ports, issuer) =>
+    attempt(async () => {
+      const offered = await offeredCertificates(ports, issuer);
+      if (!offered.some(isCa)) throw new Stopped('failed', 'the server offers no CA certificate');
+      const isPinned = offered.some(({ sha256 }) => sha256 === issuer.fingerprint);
+      if (isPinned) await verifyServer(ports, issuer, offered);
+      const fingerprint = offered
+        .filter(isCa)
+        .map(({ sha256, subject }) => ({ id: sha256, name: nameText(subject) }));
+      return { kind: 'connected', choices: { fingerprint } };
+    }),
+};

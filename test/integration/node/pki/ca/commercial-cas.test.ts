@@ -1,0 +1,189 @@
+/** The SwissSign and DigiCert connectors, against stand-ins for their APIs. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, it } from 'node:test';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
+import type { EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
+import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
+import {
+  type EnrollingGateway,
+  enrollingGateway,
+} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
+import {
+  SWISSSIGN,
+  swisssignError,
+  swisssignServer,
+} from '../../../../support/node/pki/ca/swisssign-server.ts';
+import type { VendorRequest, VendorServer } from '../../../../support/node/pki/ca/vendor-server.ts';
+
+let gateway: EnrollingGateway;
+before(async () => {
+  gateway = await enrollingGateway();
+});
+after(() => gateway?.stop());
+
+const whyOf = (result: EnrolmentResult): string => `${result.kind}: ${'why' in result ? result.why : ''}`;
+
+const VENDORS = [
+  {
+    protocol: 'swisssign',
+    start: swisssignServer,
+    apiKey: SWISSSIGN.apiKey,
+    account: (password: string) => ({ user: { name: SWISSSIGN.user, password }, product: SWISSSIGN.silver }),
+    personal: { product: SWISSSIGN.gold },
+    personalName: /"cn=Jan Peter van der Berg,gn=Jan Peter,sn=van der Berg,e=jan-swisssign@example.org"/,
+    isOrder: ({ url }: VendorRequest) => url.pathname === '/v2/issue',
+    isSearch: ({ url }: VendorRequest) => url.pathname === '/v2/orders',
+    error: (message: string) => swisssignError(400, message),
+    rejected: /^refused: order ord-\S+ was rejected: Rejected by the RA operator$/,
+    reason: 'AFFILIATION_CHANGED',
+    products: [SWISSSIGN.silver, SWISSSIGN.gold],
+  },
+  {
+    protocol: 'digicert',
+    start: digicertServer,
+    apiKey: DIGICERT.apiKey,
+    account: (secret: string) => ({ user: null, secret, product: 'secure_email_mailbox' }),
+    personal: { product: 'secure_email_sponsor', organisationId: DIGICERT.organisationId },
+    personalName: /"first_name":"Jan Peter","last_name":"van der Berg"/,
+    isOrder: ({ method }: VendorRequest) => method === 'POST',
+    isSearch: ({ url }: VendorRequest) => url.search !== '',
+    error: (message: string) => digicertError(400, 'invalid_value', message),
+    rejected: /^refused: order \d+ has the status "rejected"$/,
+    reason: 'affiliationChanged',
+    products: ['secure_email_mailbox', 'secure_email_sponsor', 'secure_email_organization'],
+  },
+] as const;
+
+for (const vendor of VENDORS) {
+  const { protocol } = vendor;
+  const connector = CONNECTORS[protocol];
+
+  describe(protocol, () => {
+    let server: VendorServer;
+    let issuer: ExternalIssuer;
+    const addressOf = (user: string): string => `${user}-${protocol}@example.org`;
+    const ask = (user: string, by = issuer, name = '') => gateway.ask(by, addressOf(user), name);
+    const ordersOf = (user: string) => server.orders.filter(({ address }) => address === addressOf(user));
+    const revoke = (user: string) =>
+      connector.revoke!(gateway.ports, issuer, {
+        certificate: certificatesInFile(Buffer.from(ordersOf(user)[0]!.certificate!.pem))[0]!,
+        reason: 'affiliationChanged',
+      });
+
+    before(async () => {
+      server = await vendor.start();
+      const account = vendor.account(await gateway.seal(vendor.apiKey));
+      issuer = {
+        domain: '*',
+        protocol,
+        url: connector.addressOf(server.url)!,
+        trust: server.trust,
+        ...account,
+      };
+    });
+    afterEach(() => Object.assign(server, { intercept: null, needsApproval: false }));
+    after(() => server?.close());
+
+    it('issues a certificate with its chain, and renews it with a new key', async () => {
+      const first = await ask('ann');
+      assert.ok(first.kind === 'issued', whyOf(first));
+      assert.equal(
+        gateway.models.people.person(addressOf('ann'))?.smime?.signature.certificate,
+        first.certificate,
+      );
+      for (const { sha256 } of certificatesInFile(Buffer.from(server.chain.join(''))))
+        assert.ok(gateway.models.certificates.get(sha256));
+      assert.equal((await ask('ann')).kind, 'issued');
+      assert.equal(new Set(ordersOf('ann').map(({ csr }) => csr)).size, 2);
+    });
+
+    it('polls a pending order', async () => {
+      server.needsApproval = true;
+      assert.equal(whyOf(await ask('bea')), 'waits: ');
+      assert.equal(whyOf(await ask('bea')), 'waits: ');
+      server.issue(ordersOf('bea')[0]!);
+      assert.equal((await ask('bea')).kind, 'issued');
+      assert.equal(ordersOf('bea').length, 1);
+    });
+
+    it('does not order again after a lost response, even if the search fails at first', async () => {
+      server.intercept = (request) => (vendor.isOrder(request) ? 'lost' : null);
+      assert.match(whyOf(await ask('cid')), /^waits: .+/);
+      for (const reply of [vendor.error('search is down'), { status: 200, body: {} }]) {
+        server.intercept = (request) => (vendor.isSearch(request) ? reply : null);
+        assert.match(whyOf(await ask('cid')), /^waits: .+/);
+      }
+      server.intercept = null;
+      assert.equal((await ask('cid')).kind, 'issued');
+      assert.equal(ordersOf('cid').length, 1);
+    });
+
+    it('reports a rejected order, and orders again later', async () => {
+      server.needsApproval = true;
+      await ask('dan');
+      ordersOf('dan')[0]!.state = 'rejected';
+      assert.match(whyOf(await ask('dan')), vendor.rejected);
+      server.needsApproval = false;
+      assert.equal((await ask('dan')).kind, 'issued');
+    });
+
+    it("passes on the CA's reason for not accepting an order", async () => {
+      server.intercept = (request) =>
+        vendor.isOrder(request) ? vendor.error('Domain\nnot validated') : null;
+      assert.match(whyOf(await ask('eli')), /^refused: Domain not validated/);
+    });
+
+    it('waits as long as the rate limit demands', async () => {
+      server.intercept = () => ({ status: 429, headers: { 'retry-after': '7200' } });
+      const result = await ask('fay');
+      assert.equal(whyOf(result), "waits: the CA's rate limit was reached (HTTP status 429)");
+      assert.ok(result.kind === 'waits' && result.askAtMs > gateway.ports.nowMs() + 7_000_000);
+    });
+
+    it('names a wrong API key', async () => {
+      const wrong = { ...issuer, ...vendor.account(await gateway.seal('wrong')) };
+      assert.match(whyOf(await ask('gus', wrong)), /^waits: \w+ rejected the .*API key$/);
+    });
+
+    it('certifies a person only with an unambiguous name', async () => {
+      const personal = { ...issuer, ...vendor.personal };
+      assert.match(
+        whyOf(await ask('jan', personal, 'Jan Peter van der Berg')),
+        /^refused: .*Surname, Given names/,
+      );
+      assert.equal(ordersOf('jan').length, 0);
+      assert.equal((await ask('jan', personal, 'van der Berg, Jan Peter')).kind, 'issued');
+      assert.match(JSON.stringify(ordersOf('jan')[0]?.body), vendor.personalName);
+    });
+
+    it('revokes once', async () => {
+      await ask('kim');
+      assert.deepEqual(
+        [await revoke('kim'), await revoke('kim')],
+        [{ kind: 'revoked' }, { kind: 'revoked' }],
+      );
+      assert.equal(ordersOf('kim')[0]?.revocationReason, vendor.reason);
+    });
+
+    it('does not report a revocation that awaits approval as done', async () => {
+      await ask('lou');
+      server.needsApproval = true;
+      assert.deepEqual([(await revoke('lou')).kind, (await revoke('lou')).kind], ['failed', 'failed']);
+      server.revoke(ordersOf('lou')[0]!, undefined);
+      assert.equal((await revoke('lou')).kind, 'revoked');
+    });
+
+    it('lists the products without ordering', async () => {
+      const orders = server.orders.length;
+      const result = await connector.test!(gateway.ports, { ...issuer, product: undefined });
+      assert.ok(result.kind === 'connected');
+      assert.deepEqual(
+        result.choices.product?.map(({ id }) => id),
+        vendor.products,
+      );
+      assert.equal(server.orders.length, orders);
+    });
+  });
+}

@@ -1,0 +1,209 @@
+/** The SCEP connector, against Debian's `scepserver` and a stand-in for NDES. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { scep } from '#node/pki/ca/connectors/scep.ts';
+import { matchesCsr } from '#node/pki/ca/csr-response.ts';
+import type { EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type EnrollingGateway,
+  enrollingGateway,
+} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
+import { NDES_USER, type NdesServer, ndesServer } from '../../../../support/node/pki/ca/ndes-server.ts';
+
+let gateway: EnrollingGateway;
+before(async () => {
+  gateway = await enrollingGateway();
+});
+after(() => gateway?.stop());
+
+const whyOf = (result: EnrolmentResult): string => `${result.kind}: ${'why' in result ? result.why : ''}`;
+
+describe('scepserver', () => {
+  let depot: string;
+  let server: ChildProcess;
+  let issuer: ExternalIssuer;
+
+  before(async () => {
+    depot = mkdtempSync(join(tmpdir(), 'sealgate-scep-'));
+    execFileSync('scepserver', ['ca', '-init', '-keySize', '2048', '-depot', depot]);
+    const port = String(await freePort());
+    const options = ['-depot', depot, '-port', port, '-challenge', 'sesame 7', '-allowrenew', '0'];
+    server = spawn('scepserver', options, { stdio: 'ignore' });
+    const fingerprint = certificatesInFile(readFileSync(join(depot, 'ca.pem')))[0]?.sha256;
+    const url = `http://127.0.0.1:${port}/scep`;
+    issuer = {
+      domain: '*',
+      protocol: 'scep',
+      url,
+      user: null,
+      trust: null,
+      fingerprint,
+      secret: await gateway.seal('sesame 7'),
+    };
+    const listens = async () => (await scep.test!(gateway.ports, issuer)).kind === 'connected';
+    await until(listens, 30_000, () => 'scepserver did not start');
+  });
+  after(() => {
+    server?.kill();
+    rmSync(depot, { recursive: true, force: true });
+  });
+
+  /** The stored request of a user for whom this server issued a certificate. It issues only for TLS clients. */
+  async function requestOf(address: string) {
+    assert.equal(
+      whyOf(await gateway.ask(issuer, address)),
+      'refused: the issued certificate is not valid for signing email',
+    );
+    const stored = gateway.models.externalIssuing.requestOf(address);
+    assert.ok(stored.status === 'refused');
+    return {
+      address,
+      keyId: stored.keyId,
+      request: fromBase64Url(stored.request),
+      resume: '',
+      stored: stored.request,
+    };
+  }
+
+  it('issues a certificate, and renews it in a request signed with the old one', async () => {
+    const first = await requestOf('ann@example.org');
+    const issued = await scep.ask(gateway.ports, issuer, { ...first, previous: null });
+    assert.ok(issued.kind === 'issued', JSON.stringify(issued));
+    const certificate = readCertificate(issued.certificates[0]!);
+    assert.ok(matchesCsr(first.stored, certificate));
+    assert.deepEqual(addressesOf(certificate), ['ann@example.org']);
+
+    const next = await requestOf('ann.new@example.org');
+    const unwrapped: string[] = [];
+    const { keys } = gateway.ports;
+    const spy: typeof keys = Object.create(keys, {
+      sign: { value: keys.sign.bind(keys) },
+      openToken: { value: keys.openToken.bind(keys) },
+      unwrapRsa: {
+        value(request: Parameters<typeof keys.unwrapRsa>[0]) {
+          unwrapped.push(request.keyId);
+          return keys.unwrapRsa(request);
+        },
+      },
+    });
+    const previous = { keyId: first.keyId, certificate };
+    const renewed = await scep.ask({ ...gateway.ports, keys: spy }, issuer, { ...next, previous });
+    assert.ok(renewed.kind === 'issued', JSON.stringify(renewed));
+    assert.ok(matchesCsr(next.stored, readCertificate(renewed.certificates[0]!)));
+    assert.deepEqual(unwrapped, [first.keyId]);
+  });
+
+  it('rejects a wrong challenge password', async () => {
+    const wrong = { ...issuer, secret: await gateway.seal('wrong') };
+    assert.match(
+      whyOf(await gateway.ask(wrong, 'bea@example.org')),
+      /^refused: .*check the challenge password/,
+    );
+  });
+
+  it('gets no request unless its CA has the pinned fingerprint', async () => {
+    const result = await gateway.ask({ ...issuer, fingerprint: '0'.repeat(64) }, 'cid@example.org');
+    assert.match(whyOf(result), /^waits: .*does not have the configured fingerprint/);
+    assert.deepEqual(
+      readdirSync(depot).filter((name) => name.startsWith('cid')),
+      [],
+    );
+  });
+});
+
+describe('NDES', () => {
+  let server: NdesServer;
+  let issuer: ExternalIssuer;
+  const ask = (user: string, by = issuer) => gateway.ask(by, `${user}@example.org`);
+  const types = (): string[] => server.messages.map(({ type }) => type);
+
+  before(async () => {
+    server = await ndesServer();
+    const { url, challengeUrl, trust } = server;
+    const user = { name: NDES_USER.name, password: await gateway.seal(NDES_USER.password) };
+    issuer = {
+      domain: '*',
+      protocol: 'scep',
+      url,
+      challengeUrl,
+      trust,
+      user,
+      fingerprint: server.fingerprintOf('issuing'),
+    };
+  });
+  afterEach(() => {
+    server.reset();
+    server.messages.length = 0;
+  });
+  after(() => server?.close());
+
+  it('issues through its RA with a one-time password, and renews without one', async () => {
+    const first = await ask('dan');
+    assert.ok(first.kind === 'issued', whyOf(first));
+    assert.equal(
+      gateway.models.people.person('dan@example.org')?.smime?.signature.certificate,
+      first.certificate,
+    );
+    assert.match(server.messages[0]!.csr, /Digital Signature, Key Encipherment/);
+    assert.ok(gateway.models.certificates.get(server.fingerprintOf('root')));
+    assert.equal((await ask('dan')).kind, 'issued');
+    assert.deepEqual(types(), ['19', '17']);
+    assert.doesNotMatch(server.messages[1]!.csr, /challengePassword/);
+  });
+
+  it('is asked for a first certificate if it rejects the renewal', async () => {
+    await ask('eli');
+    server.behaviour.allowsRenewal = false;
+    assert.equal((await ask('eli')).kind, 'issued');
+    assert.deepEqual(types(), ['19', '17', '19']);
+  });
+
+  it('is polled in the same transaction until the request is approved', async () => {
+    for (const _ of ['enrolment', 'renewal']) {
+      server.behaviour.needsApproval = true;
+      assert.equal(whyOf(await ask('fay')), 'waits: ');
+      assert.equal(whyOf(await ask('fay')), 'waits: ');
+      server.behaviour.needsApproval = false;
+      assert.equal((await ask('fay')).kind, 'issued');
+    }
+    assert.deepEqual(types(), ['19', '20', '20', '17', '20', '20']);
+    assert.equal(new Set(server.messages.map(({ transaction }) => transaction)).size, 2);
+  });
+
+  it('gets GET requests if it does not advertise POST, and can be pinned by its root', async () => {
+    server.behaviour.capabilities = '';
+    assert.equal((await ask('gus', { ...issuer, fingerprint: server.fingerprintOf('root') })).kind, 'issued');
+    assert.equal(server.messages[0]?.method, 'GET');
+  });
+
+  it('is not believed if the response has another signer or nonce', async () => {
+    server.behaviour.signer = 'tls';
+    assert.equal(whyOf(await ask('hal')), "waits: the server's response is not signed by the CA or its RA");
+    Object.assign(server.behaviour, { signer: 'ra-sign', echoesNonce: false });
+    assert.equal(whyOf(await ask('hal')), "waits: the server's response belongs to another request");
+  });
+
+  it('is not encrypted to with a certificate from outside the pinned CA', async () => {
+    server.behaviour.offered.unshift('tls');
+    assert.equal((await ask('ida')).kind, 'issued');
+    assert.ok(!gateway.models.certificates.get(server.fingerprintOf('tls')));
+  });
+
+  it('explains why there is no one-time password', async () => {
+    const user = { name: NDES_USER.name, password: await gateway.seal('wrong') };
+    assert.match(whyOf(await ask('jan', { ...issuer, user })), /^waits: .*wrong user name or password$/);
+    server.behaviour.allowsBasic = false;
+    assert.match(whyOf(await ask('jan')), /^waits: .*enable Basic authentication/);
+  });
+});
